@@ -41,8 +41,11 @@ import org.jspecify.annotations.Nullable;
  * deletes only after a fresh listing.
  *
  * <p>A <i>run</i> is a full backup and the changes after it, stored in numbered files called
- * <i>parts</i>. A <i>hold</i> is an empty file by which a reader keeps a run from being deleted.
- * {@link Run} shows the layout.
+ * <i>parts</i>. A cut is a small file in a run, which selects the changes up to one moment. Cuts
+ * are numbered across the whole directory, so that their order does not depend on clocks. A cut's
+ * <i>gaps</i> are key ranges in which it is known to be incomplete, for example because a restore
+ * was writing them. A <i>hold</i> is an empty file by which a reader keeps a run from being
+ * deleted. {@link Run} shows the layout.
  */
 public final class BackupDirectory implements AutoCloseable {
 
@@ -104,12 +107,17 @@ public final class BackupDirectory implements AutoCloseable {
     this.listener = listener;
   }
 
-  /** Sets the number of sound runs that remain, however old they are. */
+  /** Sets the number of complete and readable runs that remain, however old they are. */
   public void keepAtLeast(int runs) {
     leastRuns = runs;
   }
 
-  /** Returns the same directory for another thread, which leaves these runs alone. */
+  /**
+   * Returns the same directory for the thread that verifies and deletes runs in the background.
+   *
+   * @param isStopped true once that thread is to give up its work
+   * @param recordedRuns the names of the runs that this process is writing, which are not deleted
+   */
   BackupDirectory forAudit(BooleanSupplier isStopped, Set<String> recordedRuns) {
     BackupDirectory same =
         new BackupDirectory(new StoppableTarget(target, isStopped), clock, listener);
@@ -161,8 +169,9 @@ public final class BackupDirectory implements AutoCloseable {
   }
 
   /**
-   * Continues the newest run of {@code follow} that has a cut, and a newer one that has none. The
-   * caller must {@link #verify} them.
+   * Returns the runs that {@code cairn backup follow} can continue after a restart: its newest run
+   * that has a cut, and a newer one that has none yet. Only the runs of that command store a cursor
+   * of the change feed in their parts. The caller must {@link #verify} the runs.
    */
   List<OpenRun> continueRuns() throws IOException {
     List<OpenRun> open = new ArrayList<>();
@@ -199,8 +208,15 @@ public final class BackupDirectory implements AutoCloseable {
   }
 
   /**
-   * Stores a cut after its flushed parts, if the directory and the run are still what they were.
-   * Only a run's first cut, and one that follows a cut of another writer, list the whole directory.
+   * Stores a cut after the parts that the run has flushed. It first checks that the run's files are
+   * still there, and that the directory has not received the backups of another cluster.
+   *
+   * <p>Listing the whole directory is expensive. So that is done only for a run's first cut, after
+   * a failure, if the cluster's identity has changed, or if another process has stored a cut since
+   * this one's last. Otherwise it checks only a stretch of the run's files, another one each time.
+   *
+   * @param draft the cut as it was taken from the cluster, without a number yet
+   * @param isOwn true for the origin of an earlier cut if that cut is of the same cluster
    */
   StoredCut storeCut(RunWriter run, SourceCluster.Draft draft, Predicate<BackupOrigin> isOwn)
       throws IOException {
@@ -249,7 +265,10 @@ public final class BackupDirectory implements AutoCloseable {
     return cut;
   }
 
-  /** Ends a salvage with its cut. */
+  /**
+   * Stores the only cut of a salvage, which is a backup made from the data directories of stopped
+   * nodes.
+   */
   void storeSalvagedCut(RunWriter run, BackupOrigin origin, Frontier bounds, List<Gap> gaps)
       throws IOException {
     run.flush(RunWriter.NO_CURSOR);
@@ -286,6 +305,7 @@ public final class BackupDirectory implements AutoCloseable {
               + Times.text(cuts.getFirst().timeMillis())
               + ".");
     }
+    // A later cut may be dated before the wanted time, because a clock was wrong. Warn of it.
     if (time != null) {
       cuts.stream()
           .skip(cuts.indexOf(candidates.getFirst()) + 1L)
@@ -334,7 +354,8 @@ public final class BackupDirectory implements AutoCloseable {
 
   /** Holds a run. Read it only afterwards: its deletion may have begun before. */
   Hold hold(Run run) throws IOException {
-    // A clock that is behind must not make the hold look abandoned.
+    // A hold is dated, and expires in case its reader was killed. It gets at least the time of the
+    // newest cut, so that a clock that is behind does not make it look abandoned.
     long millis =
         Run.cutsOf(runs()).stream()
             .mapToLong(CutFile::timeMillis)
@@ -411,10 +432,13 @@ public final class BackupDirectory implements AutoCloseable {
   }
 
   /**
-   * Deletes outdated runs, and returns true if it has deleted any.
+   * Deletes the runs that {@link BackupRetention} finds outdated and not needed, and returns true
+   * if it has deleted any.
    *
-   * @param isFull true to delete just one run, whose age is judged by this machine's clock alone.
-   *     The run that waits for the space then counts towards {@link #keepAtLeast}.
+   * @param isFull true as the last resort on a full target. It then deletes just one run, whose age
+   *     is judged by this machine's clock alone, without the usual protection against a wrong
+   *     clock. One run fewer than {@link #keepAtLeast} demands may remain, but never none, because
+   *     the run that waits for the space counts too.
    */
   private boolean prune(Duration keep, Supplier<List<String>> inUse, boolean isFull)
       throws InterruptedException {
@@ -442,8 +466,11 @@ public final class BackupDirectory implements AutoCloseable {
   }
 
   /**
-   * Deletes a run unless it is in use: first its cuts, and after another listing its parts. A
-   * reader writes its hold and then reads, so the parts go only if no hold came meanwhile.
+   * Deletes a run, unless it has a hold or has grown since it was listed.
+   *
+   * <p>It takes two steps, each after a fresh listing: first the cuts, and then the parts. A
+   * restore writes its hold before it reads the parts. So if a restore begins during the first
+   * step, the second listing shows its hold, and the parts stay.
    */
   private boolean delete(Run run, BackupRetention retention) {
     try {

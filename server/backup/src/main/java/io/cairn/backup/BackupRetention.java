@@ -23,9 +23,12 @@ import java.util.function.Predicate;
 
 /**
  * Decides which runs of a {@link BackupDirectory} are older than the retention period and no longer
- * needed.
+ * needed. It judges one {@link Catalog}, which is a listing of the directory, and deletes nothing
+ * itself.
  *
- * <p>It judges one {@link Catalog}, and deletes nothing itself.
+ * <p>A <i>run</i> is a full copy of all keys and the changes after it, in numbered files called
+ * <i>parts</i>. Its restore points are called <i>cuts</i>. A cut's <i>gaps</i> are key ranges in
+ * which it is known to be incomplete.
  *
  * <p>A run is <i>outdated</i> by its age, which is measured so that one wrong clock cannot age all
  * runs at once. An outdated run is <i>spare</i> only if a restore could not need it. These runs
@@ -44,14 +47,26 @@ final class BackupRetention {
   /** A cluster that has shrunk by this factor may have been cleared by mistake. */
   private static final int LOSS_FACTOR = 10;
 
-  /** How useful a run is for a restore. */
+  /** How useful a run is for a restore. Only the last two kinds count as <i>complete</i>. */
   private enum Worth {
-    /** Its last cut is damaged or has gaps. Another run may have a newer whole cut. */
+    /**
+     * It is damaged, or its last cut has gaps and the run is not merely {@link #READABLE}. Its
+     * earlier cuts do not make up for that, because another run may have a newer cut without gaps.
+     */
     INCOMPLETE,
-    /** It has no key, or all its cuts are from during a restore. */
+
+    /**
+     * It can be read, but it has no key, or all its cuts were taken during an unfinished restore.
+     */
     READABLE,
-    /** It is whole, but began without a key. Later keys may have come and gone between two cuts. */
+
+    /**
+     * Its last cut has no gaps, but the cluster had no key when the run began. The keys that it has
+     * may have been written and deleted between two cuts, so that no cut restores them.
+     */
     BEGAN_EMPTY,
+
+    /** Its last cut has no gaps, and its full copy has keys. */
     SOUND
   }
 
@@ -65,7 +80,10 @@ final class BackupRetention {
 
   private final Set<Run> outdated = new HashSet<>();
 
-  /** The time of each run's last cut. A cut is never older than one that was stored before it. */
+  /**
+   * The time of each run's last cut. If a cut that was stored earlier has a later time, which is
+   * not in the future, that time is used, so that a clock that was behind does not age the run.
+   */
   private final Map<Run, Long> endMillis = new HashMap<>();
 
   /**
@@ -92,8 +110,13 @@ final class BackupRetention {
   }
 
   /**
-   * Finds the outdated runs. A run's age is the sum of the intervals between the runs since. A
-   * clock jump cannot be told from a pause in the backups, so either counts as one usual interval.
+   * Finds the outdated runs. A run's age is not simply the present minus the time of its last cut.
+   * It is the sum of the <i>steps</i> since then: from the end of each run to the end of the next,
+   * and from the newest to the present.
+   *
+   * <p>A clock jump cannot be told from a pause in the backups, so either counts as one usual step:
+   * a step of more than an hour and more than three times the median counts as the median. With
+   * daily runs, for example, a clock that jumps ahead by a year ages each run by only one day.
    */
   private void findOutdated() {
     long[] steps = new long[ends.size()];
@@ -164,6 +187,16 @@ final class BackupRetention {
   /**
    * Returns the candidates for deletion that are not the last remaining way to recover some data,
    * oldest first. If there is a candidate, it reads the runs that are to remain.
+   *
+   * <p>It goes from the newest run to the oldest. A run is <i>wanted</i> while too few complete
+   * runs have been found, or if it has writes that the newest cut lacks and no complete run has
+   * been kept for that reason yet. A wanted run stays if it is complete. If it is merely {@code
+   * READABLE}, it stays only if all newer runs are {@code INCOMPLETE}. If it is {@code INCOMPLETE},
+   * it stays only if no newer run is complete. The same test applies to a run whose full copy is
+   * over {@link #LOSS_FACTOR} times as large as that of each newer sound run that stays, except
+   * that a run that began empty does not stay for its size.
+   *
+   * @param leastRuns the number of complete runs that must remain
    */
   List<Run> spare(Predicate<Run> isCandidate, int leastRuns)
       throws IOException, InterruptedException {
@@ -171,7 +204,7 @@ final class BackupRetention {
     boolean hasCandidate = ends.stream().skip(1).map(CutFile::run).anyMatch(isCandidate);
     int completeRuns = 0;
     long largestCopyBytes = 0;
-    boolean hasReadable = false;
+    boolean hasReadable = false; // a newer run was read, and is not INCOMPLETE
     boolean keepsLostWrites = false;
     for (CutFile end : hasCandidate ? ends : List.<CutFile>of()) {
       boolean hasLostWrites = !keepsLostWrites && hasWhatNewestLacks(end);
@@ -233,6 +266,7 @@ final class BackupRetention {
         return Worth.INCOMPLETE;
       }
       Set<StoredChange.Kind> kinds = EnumSet.noneOf(StoredChange.Kind.class);
+      // For each part, whether the run has had a put by the end of that part.
       List<Boolean> hasPutByPart = new ArrayList<>();
       reader.read(
           end,

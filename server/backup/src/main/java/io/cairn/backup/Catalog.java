@@ -24,12 +24,14 @@ import java.util.stream.Stream;
 
 /**
  * One listing of a backup directory, with its restore points (<i>cuts</i>) in the order in which
- * they were stored. It reads only a few cuts of each run, because a bucket may have tens of
- * thousands.
+ * they were stored. Each cut is a file in a <i>run</i>, which is a full backup and the changes
+ * after it. The catalog reads only a few cuts of each run, because a bucket may have tens of
+ * thousands. {@link BackupDirectory} makes a new catalog for each decision.
  *
- * <p>Clocks may be wrong, so the order comes from the sequence number in each cut's file, and only
- * for cuts without a number from their times. {@link BackupDirectory} makes a new catalog for each
- * decision.
+ * <p>A cut's time is in its file's name, but clocks may be wrong. So the order comes from a
+ * sequence number inside each file, which rises across all runs of the directory. Only cuts without
+ * a known number are ordered by their times: those of an early release, which read as number 0, and
+ * those whose file cannot be read.
  */
 public final class Catalog {
 
@@ -75,15 +77,20 @@ public final class Catalog {
   }
 
   /**
-   * Finds the cuts' numbers. They rise within a run, so the numbers at both ends of a range often
-   * determine all between them.
+   * Finds the numbers of consecutive cuts of one run, and reads as few files as possible. The
+   * numbers rise within a run, and skip only where another run got a cut in between. So if the
+   * first of ten cuts has the number 21 and the last has 30, those between are known too. Otherwise
+   * it halves the stretch, unless both ends are of a release without numbers. A file that cannot be
+   * read counts as -1.
    */
   private void findNumbers(List<CutFile> stretch) throws IOException {
     int last = stretch.size() - 1;
     long low = describe(stretch.getFirst()).map(StoredCut::number).orElse(-1L);
     long high = describe(stretch.get(last)).map(StoredCut::number).orElse(-1L);
     if (low < 0 && high < 0 && describe(stretch.get(last / 2)).isEmpty()) {
-      return; // an archived run would cost a request for each of its cuts
+      // The bucket may have moved the run to archive storage, where no file can be read. Halving
+      // would then cost a request for each of its cuts.
+      return;
     }
     if (low > 0 && high - low == last) {
       for (int i = 0; i <= last; i++) {
@@ -95,7 +102,11 @@ public final class Catalog {
     }
   }
 
-  /** A cut without a number is placed by its time, but never before an earlier cut of its run. */
+  /**
+   * Sorts all cuts by number, and then by time. A cut without a number borrows that of the numbered
+   * cut that is latest at or before its time, but is never placed before an earlier cut of its own
+   * run. A time in the future is ignored for this.
+   */
   private List<CutFile> inOrder() {
     record Place(long number, long timeMillis, CutFile cut) {}
     TreeMap<Long, Long> numberAt = new TreeMap<>();
@@ -195,15 +206,21 @@ public final class Catalog {
   }
 
   /**
-   * Returns the cuts at or before a time, the oldest first. A cut that follows one of a later time
-   * is left out, whatever its own clock said.
+   * Returns the cuts at or before a time, the oldest first. The list ends at the first cut of a
+   * later time: whatever was stored after that cut is too new, even if its own clock said
+   * otherwise. A cut that is dated in the future does not end the list, because its time is known
+   * to be wrong.
    */
   List<CutFile> cutsUntil(Instant time) {
     Predicate<CutFile> isInTime = cut -> !Instant.ofEpochMilli(cut.timeMillis()).isAfter(time);
     return cuts.stream().takeWhile(isInTime.or(this::isAhead)).filter(isInTime).toList();
   }
 
-  /** Returns the age of the newest cut that has all its parts, no gap and no future date. */
+  /**
+   * Returns the age of the newest cut that can be restored in full and is not dated in the future.
+   * Such a cut has all the data files (<i>parts</i>) that it needs, and no key range in which it is
+   * known to be incomplete (<i>gap</i>).
+   */
   public Optional<Duration> age() throws IOException {
     for (CutFile cut : cuts.reversed()) {
       if (!isAhead(cut)

@@ -23,9 +23,14 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
 /**
- * Reads the keys that a {@code Restore} writes: those that a restore point (<i>cut</i>) has in a
- * {@code CutSelection}, each with its last value. After {@link #verify}, several threads
- * (<i>lanes</i>) read them from the backup, each one shard at a time.
+ * Reads from a backup the keys that a {@code Restore} writes: those that the chosen restore point
+ * (<i>cut</i>) has in the chosen key range, each with its last value. The {@code CutSelection}
+ * names both.
+ *
+ * <p>A backup stores the changes of all shards mixed, in the order of their arrival. {@link
+ * #verify} reads it once, and builds an index of where each shard's changes are. Several threads
+ * (<i>lanes</i>) then read the keys, each one shard at a time. The shards are those that the
+ * cluster had at the cut, numbered from 0 in the order of {@link CutSelection#spans}.
  */
 final class CutKeys implements AutoCloseable {
 
@@ -39,7 +44,10 @@ final class CutKeys implements AutoCloseable {
 
   private static final int MAX_LANES = 4;
 
-  /** Less of a backup is not worth a further thread. */
+  /**
+   * There is at most one lane for this many bytes of the backup, because less is not worth a
+   * thread.
+   */
   private static final long LANE_BYTES = 1 << 20;
 
   /** A lane needs this multiple of the largest change as heap, because it holds several copies. */
@@ -92,7 +100,9 @@ final class CutKeys implements AutoCloseable {
   }
 
   /**
-   * Returns the number of puts that {@link #verify} found in ranges where the cut is incomplete.
+   * Returns the number of puts that {@link #verify} found in the cut's {@code MISSING} ranges. A
+   * backup that was salvaged from damaged data directories has such ranges where it could not read
+   * all keys.
    */
   long putsInGaps() {
     return putsInGaps;
@@ -130,7 +140,13 @@ final class CutKeys implements AutoCloseable {
     }
   }
 
-  /** See {@link ShardKeyReducer#read}. */
+  /**
+   * Passes on the last put of each of the shard's keys that was not deleted afterwards, in key
+   * order.
+   *
+   * @param view is applied to each change before the changes are sorted, and may replace a put's
+   *     value with something smaller
+   */
   void read(int shard, UnaryOperator<StoredChange> view, RunReader.Sink sink)
       throws IOException, InterruptedException {
     new ShardKeyReducer(index, scratch, lanes(), this::onNoScratch).read(shard, view, sink);

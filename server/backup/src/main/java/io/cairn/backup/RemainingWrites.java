@@ -16,9 +16,14 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the writes that an interrupted restore still has to make in one range. It compares the
- * cut's keys with the cluster's, and deletes those that the cut lacks. A stored checkpoint could
- * not tell whether somebody has changed the restored keys since. Only one thread may use it.
+ * Finds the writes that an interrupted restore still has to make in one key range, when it is
+ * repeated. It compares the keys of the restore point (<i>cut</i>) with those that the cluster has
+ * now (the <i>live</i> keys). A stored checkpoint of the progress would not do, because it could
+ * not tell whether somebody has changed the restored keys since.
+ *
+ * <p>The caller passes the cut's keys to {@link #has} in key order, and writes those for which it
+ * returns false. This class scans the live keys alongside, and deletes those that the cut lacks.
+ * Only one thread may use it.
  */
 final class RemainingWrites {
   private static final long PAGE_BYTES = 1 << 20;
@@ -26,20 +31,35 @@ final class RemainingWrites {
   /** The approximate memory of an entry besides its key and value. */
   private static final long ENTRY_BYTES = 150;
 
-  /** A time to live is relative, so the delays of its write and its read shift its end. */
+  /**
+   * Two expiry times that differ by no more than this count as equal. The cluster takes and returns
+   * a time to live, not a point in time, so the delays of the write and of the read shift the
+   * result.
+   */
   private static final long EXPIRY_TOLERANCE_MILLIS = 2000;
 
   private final CairnClient client;
   private final RestoreWriter restoreWriter;
   private final KeySelection replaced;
   private final long leastVersion;
+
+  /** The live keys that were scanned but not yet compared, in key order. */
   private final Deque<StoredChange> page = new ArrayDeque<>();
+
+  /**
+   * The scan of the live keys after {@link #page}; null once the range has been read to its end.
+   */
   private @Nullable ScanOptions unread;
+
+  /** The number of keys in the next page, adjusted so that a page has about {@link #PAGE_BYTES}. */
   private long pageKeys = 16;
 
   /**
-   * @param replaced the keys that are deleted if the cut lacks them
-   * @param leastVersion a key with a lower version is written again
+   * @param restoreWriter makes the deletes, and retries the scans while the cluster refuses them
+   * @param replaced the ranges in which a live key is deleted if the cut lacks it. They leave out
+   *     those for which the backup is known to be missing keys.
+   * @param leastVersion a live key with a lower version is written again even if its value is
+   *     right, so that no key ends with a lower version than it had in the backup; 0 to accept any
    */
   RemainingWrites(
       CairnClient client,
@@ -54,7 +74,11 @@ final class RemainingWrites {
     unread = ScanOptions.in(Destination.of(keys)).at(ConsistencyLevel.STRONG);
   }
 
-  /** Takes the cut's next key. Returns true if the cluster has it already. */
+  /**
+   * Takes the cut's next key, and deletes the live keys between the previous key and this one.
+   * Returns true if the cluster already has this key with the same value and expiry, and a high
+   * enough version.
+   */
   boolean has(StoredChange put) throws InterruptedException {
     while (hasNext() && Arrays.compareUnsigned(page.element().key(), put.key()) <= 0) {
       StoredChange live = page.remove();

@@ -21,8 +21,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Moves the data for a {@link Restore}. Counts the keys of a verified restore point (<i>cut</i>),
- * and writes them to the cluster, with their prefix replaced if the restore asks for that. Several
- * threads work at once, each on one shard of the backup at a time.
+ * and writes them to the cluster, with their prefix replaced if the restore asks for that ({@code
+ * request.moved}). Several threads (<i>lanes</i>) work at once, each on one shard of the backup at
+ * a time.
+ *
+ * <p>A backup that was salvaged from damaged data directories may have <i>missing</i> ranges, which
+ * could not be read in full. The rest of the restored range is <i>covered</i>. The keys that the
+ * salvage did find in a missing range may be outdated, so they never replace a key that the cluster
+ * has.
  */
 final class RestoreTransfer {
 
@@ -46,7 +52,8 @@ final class RestoreTransfer {
 
   /**
    * @param clockMillis the time at which a key's time to live is judged
-   * @param fillsGaps true to write keys of missing ranges where the cluster lacks them
+   * @param fillsGaps true to write the keys of missing ranges where the cluster lacks them; false
+   *     to leave all of them out
    */
   RestoreTransfer(
       CairnClient client,
@@ -118,9 +125,13 @@ final class RestoreTransfer {
     return restoredKeys;
   }
 
+  /**
+   * Returns what compares one shard of the cut with the keys that an interrupted restore has left.
+   */
   private RemainingWrites remainder(Span shard, RestoreWriter restoreWriter) {
     KeySelection replaced =
         KeySelection.of(selection.covered().ranges().stream().map(request::moved).toList());
+    // All versions that the shard has in the cut are below the offset of its bound.
     long leastVersion = request.comparesVersions() ? shard.bound().offset() : 0;
     return new RemainingWrites(
         client, restoreWriter, request.moved(shard.keys()), replaced, leastVersion);
@@ -156,9 +167,11 @@ final class RestoreTransfer {
   }
 
   /**
-   * Passes on a shard's keys to write, under their new names. A salvage may have found some keys in
-   * a range that it could not read in full. These may be outdated, so they replace no live key.
+   * Passes on a shard's keys to write, under their new names. Leaves out the expired keys, and the
+   * keys of missing ranges that are not to be written.
    *
+   * @param view is applied to each change before the changes are sorted, and may replace a put's
+   *     value
    * @return the number of keys that have expired
    */
   private long read(int shard, UnaryOperator<StoredChange> view, RunReader.Sink sink)

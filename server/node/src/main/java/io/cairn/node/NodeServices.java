@@ -44,6 +44,8 @@ import org.slf4j.LoggerFactory;
 /** Builds the services that clients call, and serves them on the network and within the process. */
 final class NodeServices {
   private static final Logger LOG = LoggerFactory.getLogger(NodeServices.class);
+
+  /** How long each server waits for its last answers when it stops its calls. */
   private static final long LAST_ANSWERS_MILLIS = 500;
 
   /**
@@ -51,7 +53,12 @@ final class NodeServices {
    */
   private static final int PAUSE_PERIODS_AT_REST = 80;
 
-  /** The services that the rest of the start needs. */
+  /**
+   * The services that the rest of the start needs.
+   *
+   * @param commits takes part in transactions over several shards
+   * @param admin answers the requests for status, for the shard map, and of operators
+   */
   record Started(Commits commits, ClusterService admin) {}
 
   private final NettyTransport transport;
@@ -121,8 +128,9 @@ final class NodeServices {
     parts.add(service::close);
     upkeep.startScrub();
     parts.add(upkeep::stopScrub);
-    // While this process runs but is listed as failed, the forwarder looks ahead for detours to the
-    // nodes that only others can reach.
+    // If the metadata lists this very process as failed although it runs, it may have a bad link to
+    // some nodes. The forwarder is then told which nodes this one cannot reach although others can,
+    // so that it finds a way to them through a third node before a call needs one.
     shards.onTick(() -> {
       NodeMetadata own = shards.table().metadata().nodes().get(self.nodeId());
       forwarder.onUnreached(
@@ -130,6 +138,9 @@ final class NodeServices {
               ? cluster.links().reachedOnlyByOthers(self.nodeId())
               : List.of());
     });
+    // Plain gRPC stubs do not check the node's health, as Cairn's clients do. While the node cannot
+    // serve, it sends them GOAWAY and ends their watches, so that a load balancer can give them
+    // another node.
     GoAwayPolicy goAwayPolicy = new GoAwayPolicy();
     shards.onTick(() -> {
       List<String> reasons = cluster.servingProblems();
@@ -140,6 +151,9 @@ final class NodeServices {
     });
     SnapshotReadService snapshotReads =
         new SnapshotReadService(forwarder, pool, metrics, config.limits());
+    // Callers in this process get the key-value and feed services without forwarding, because they
+    // use the Java client, which routes by itself. The network port, below, gets the variants that
+    // forward calls to other nodes.
     localServer =
         new LocalServer(
             services(kv, snapshotReads, feed, service, node.healthReporter()),
@@ -163,7 +177,10 @@ final class NodeServices {
     return new Started(commits, service);
   }
 
-  /** Starts the timer by which pauses of the process are found. No other work may delay it. */
+  /**
+   * Starts the timer that detects pauses of the process by running late. It has a thread of its
+   * own, because no other work may delay it.
+   */
   private NodeThread startPauseDetector(JvmPauses pauses, IdleTimers idleTimers) {
     NodeThread thread = new NodeThread("cairn-pauses", failStop);
     idleTimers.every(
@@ -213,7 +230,10 @@ final class NodeServices {
     }
   }
 
-  /** Any thread may call it, also during the start. */
+  /**
+   * Ends the calls on the network and within the process. Any thread may call it, also during the
+   * start.
+   */
   void stopCalls() {
     transport.stopCalls(LAST_ANSWERS_MILLIS);
     LocalServer local = localServer;

@@ -28,10 +28,16 @@ public final class CompactionLimiter {
   /** RocksDB's own limit for the input of one compaction. */
   private static final long USUAL_STEP_BYTES = 25 * (64L << 20);
 
-  /** RocksDB may exceed the limit by a file and all below it, and two compactions may run. */
+  /**
+   * A step is at most the room divided by this number. RocksDB may exceed the limit of a step by
+   * one file and all files that it overlaps in the next level, and two compactions may run at once.
+   */
   private static final int STEPS_IN_ROOM = 4;
 
-  /** No step is smaller than a file, so a file must fit into the last quarter of the reserve. */
+  /**
+   * The largest size of a table file. No step is smaller than a file, so a file must fit even when
+   * only a quarter of the node's disk reserve ({@code log.disk-reserve}) is left.
+   */
   private static final long MAX_FILE_BYTES = 32 << 20;
 
   private static final long MIN_FILE_BYTES = 1 << 20;
@@ -42,6 +48,8 @@ public final class CompactionLimiter {
   /**
    * The options that are set in RocksDB.
    *
+   * @param stepBytes the most input of one compaction
+   * @param fileBytes the size of the table files that compactions write
    * @param isPaused automatic compactions are off, because they may not fit
    * @param isHeld they are off because the node holds them back, as during its start
    */
@@ -54,10 +62,16 @@ public final class CompactionLimiter {
   // Guarded by lock
   private long lastFitRoomBytes = Long.MAX_VALUE; // the room of the last fit()
 
-  /** Added to a limit in order to change it, because RocksDB skips options that stay the same. */
+  /**
+   * 0 or 1, and added to the step size. RocksDB ignores options that stay the same, so {@link
+   * #noticeEndedSnapshots} flips this to force a change that has no other effect.
+   */
   private int extraByte;
 
-  /** Null if they must be set again, as after a failed change that may have been applied. */
+  /**
+   * The options that RocksDB has now. Null if they must be set again, as after a failed change that
+   * may have been applied.
+   */
   private volatile @Nullable Limits limits;
 
   /** Also sets the options with which the store opens. */
@@ -84,7 +98,12 @@ public final class CompactionLimiter {
     return Math.min(USUAL_STEP_BYTES, Long.highestOneBit(Math.max(1, roomBytes / STEPS_IN_ROOM)));
   }
 
-  /** See {@link KeyValueStore#fitCompactions}. Does nothing during {@link #exclusively}. */
+  /**
+   * Adapts the limits to the room, for {@link KeyValueStore#fitCompactions}. Also prompts RocksDB
+   * to free the space that it no longer needs. Does nothing during {@link #exclusively}.
+   *
+   * @return true if automatic compactions are paused although they have work to do
+   */
   public boolean fit(RocksHandles handles, OpenCursors cursors, long roomBytes)
       throws RocksDBException {
     if (!lock.tryLock()) {
@@ -113,9 +132,13 @@ public final class CompactionLimiter {
   }
 
   /**
-   * RocksDB rewrites the files in which a snapshot has kept old values. But it notices the
-   * snapshot's end only at the next flush, compaction or change of options, or else after ten
-   * minutes. So a limit is changed if the files have writes that are newer than the snapshot.
+   * Prompts RocksDB to rewrite the files in which a cursor's snapshot has kept old values, once
+   * that snapshot has ended. RocksDB notices the end only at the next flush, compaction or change
+   * of options, or else after ten minutes. So this method makes the next {@link #limit} change an
+   * option. That is needed only if the files have writes that are newer than the snapshot.
+   *
+   * @param offset the lowest applied offset of the snapshots that have ended since the last call;
+   *     {@link Long#MAX_VALUE} if there is none
    */
   private void noticeEndedSnapshots(RocksHandles handles, long offset) throws RocksDBException {
 
@@ -149,9 +172,13 @@ public final class CompactionLimiter {
   }
 
   /**
-   * Returns true if RocksDB's own compactions are now paused.
+   * Sets RocksDB's options for this room. If the whole store fits into the room, any compaction
+   * does, and the usual limits apply. Otherwise steps and files get smaller, and automatic
+   * compactions are paused if the largest may still not fit.
    *
-   * @param expectsWorst true to expect a compaction of the whole store
+   * @param expectsWorst true to expect a compaction of the whole store, and so to pause whenever
+   *     the store is larger than the room
+   * @return true if RocksDB's own compactions are now paused
    */
   boolean limit(RocksHandles handles, long roomBytes, boolean expectsWorst)
       throws RocksDBException {
@@ -182,7 +209,10 @@ public final class CompactionLimiter {
     return wanted.isPaused;
   }
 
-  /** True if a compaction that RocksDB chooses may not fit, at the latest after the next flush. */
+  /**
+   * True if the room is too small for the largest compaction that RocksDB may choose, now or after
+   * the next flush has added a file.
+   */
   boolean isTooLittle(RocksHandles handles, long roomBytes) throws RocksDBException {
     return storeBytes(handles) > roomBytes
         && stepBytes(roomBytes) < USUAL_STEP_BYTES

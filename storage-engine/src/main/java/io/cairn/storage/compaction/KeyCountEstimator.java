@@ -21,9 +21,13 @@ import org.rocksdb.TableProperties;
 /**
  * Estimates how many keys a store has, for {@code KeyValueStore.estimateKeys}. RocksDB knows only
  * the number of <i>entries</i> in memtables and files, which include old values and tombstones.
- * This class reads short runs of keys as samples, and scales that number by the share of live keys
- * in them. A small store is counted exactly. Reading a key also reads its value, so the limits here
- * bound bytes as well as keys.
+ *
+ * <p>This class reads short runs of keys as samples, and finds their <i>live share</i>: the live
+ * keys divided by all entries that the iterator has passed. For example, a million entries with a
+ * mean live share of 0.4 give 400,000 keys. The memtables and the files are sampled separately, and
+ * the results are added. A small store is counted exactly.
+ *
+ * <p>Reading a key also reads its value, so the limits here bound bytes as well as keys.
  */
 public final class KeyCountEstimator {
   /** A store within these three limits, two for files and one for memory, is counted exactly. */
@@ -35,10 +39,14 @@ public final class KeyCountEstimator {
   /** RocksDB counts up to this many entries in memory exactly. */
   private static final int MEMORY_SAMPLE_ENTRIES = 32;
 
-  /** Ends the search for a sample at a key with many old values. */
+  /**
+   * The most times that {@link #memoryShares} halves a range. The old values of one key cannot be
+   * divided, so a range around a key with many of them never gets small enough.
+   */
   private static final int MAX_HALVINGS = 256;
 
   private static final int ATTEMPTS = 3;
+  /** The number of samples in the files, and also in memory. */
   private static final int SAMPLES = 32;
   private static final int SAMPLE_KEYS = 128;
   private static final int SAMPLE_BYTES = 64 << 10;
@@ -46,7 +54,11 @@ public final class KeyCountEstimator {
   /** A sample ends when it has skipped this many old values and deletions in a row. */
   private static final int MAX_SKIPPED = 4096;
 
-  /** RocksDB measures ranges in whole blocks, so a gap of a few blocks proves nothing. */
+  /**
+   * If more than this many blocks lie between a sample's place and the next live key, the place
+   * counts as deleted. RocksDB measures ranges in whole blocks, so a smaller distance proves
+   * nothing.
+   */
   private static final int GAP_BLOCKS = 4;
 
   private static final int BLOCK_BYTES = 16 << 10;
@@ -77,6 +89,7 @@ public final class KeyCountEstimator {
     return files.stream().map(LiveFileMetaData::fileName).toList();
   }
 
+  /** Counts or samples the keys in memory, and then adds those that are only in these files. */
   private long estimate(List<LiveFileMetaData> files) throws RocksDBException {
     // After a start, the list of files has the number of entries only for a few of them.
     Map<String, TableProperties> tables = new HashMap<>();
@@ -98,6 +111,8 @@ public final class KeyCountEstimator {
       noteLiveShare(files, Math.min(1, (double) keys / entries));
       return keys;
     }
+    // The samples are spread evenly over the entries of all files, as if the files lay end to end.
+    // One is taken every step entries, and next is its position within the current file.
     double step = (double) entries / SAMPLES;
     double next = step / 2;
     double shares = 0;
@@ -117,14 +132,24 @@ public final class KeyCountEstimator {
     return Math.round(entries * liveShare) + inMemory;
   }
 
+  /** Tells the {@link Level0Policy} how many bytes of the files are overwritten or deleted data. */
   private void noteLiveShare(List<LiveFileMetaData> files, double share) {
     long bytes = files.stream().mapToLong(LiveFileMetaData::size).sum();
     level0.onSampled(handles, (1 - share) * bytes);
   }
 
   /**
-   * Returns the sum of the live shares of a range's samples in memory. The range has the samples
-   * from {@code first} to {@code end}, and its halves get them in proportion to their entries.
+   * Returns the sum of the live shares of the samples that fall into a key range of the memtables.
+   *
+   * <p>The samples must be spread evenly over the entries, but RocksDB cannot seek to the n-th
+   * entry. So the range is halved recursively, and its samples are divided between the halves in
+   * proportion to their entries. For example, if a range has the samples 0 to 32 and three quarters
+   * of its entries are in its lower half, that half gets the samples 0 to 24. A range that is small
+   * enough is read, and its live share counts once for each of its samples.
+   *
+   * @param first the number of the range's first sample, which may be fractional
+   * @param end the number at which its samples end
+   * @param halvings how many more times the range may be halved
    */
   private double memoryShares(byte[] from, byte[] to, double first, double end, int halvings)
       throws RocksDBException {
@@ -146,7 +171,8 @@ public final class KeyCountEstimator {
     if (walk.keys > 0 && walk.entries <= walk.keys && !walk.followsDeletions) {
       return (double) samples; // it has met no old value, whatever RocksDB estimates
     }
-    // An iterator jumps over most old values of a key, so its own count is the second choice.
+    // An iterator jumps over most old values of a key without counting them. So RocksDB's estimate
+    // for the range is preferred, unless the walk has stopped before the end of the range.
     long entries =
         walk.keys < samples * SAMPLE_KEYS ? sizes.entriesInMemory(from, to) : walk.entries;
     return samples * Math.min(1, (double) walk.keys / Math.max(1, entries));
@@ -156,7 +182,14 @@ public final class KeyCountEstimator {
     return String.valueOf(Path.of(path).getFileName());
   }
 
-  /** Returns the share of the files' entries near a place that are live keys, and not in memory. */
+  /**
+   * Takes one sample of the files: reads a run of keys from a place on, and returns its live share.
+   * The keys and entries of the run that are in memory are subtracted, because they are counted
+   * separately.
+   *
+   * @param place the key at which the sample begins, which need not exist
+   * @param entryBytes the mean size of an entry in the sampled file
+   */
   private double liveShare(byte[] place, long entryBytes) throws RocksDBException {
     long most = Math.max(2, Math.min(SAMPLE_KEYS, SAMPLE_BYTES / Math.max(1, entryBytes)));
     Walk all;

@@ -27,6 +27,10 @@ import org.rocksdb.SstFileMetaData;
  * ones.
  *
  * <p>Any thread may use it, within {@link CompactionLimiter#exclusively}.
+ *
+ * <p>The <i>room</i> is the disk space that the work may take. A <i>step</i> is one compaction,
+ * whose input is limited to a fraction of the room. A <i>piece</i> is one of the small files into
+ * which level 0 is cut.
  */
 final class RangeCompaction implements AutoCloseable {
   /**
@@ -57,11 +61,16 @@ final class RangeCompaction implements AutoCloseable {
   }
 
   /**
-   * Flushes, without starting a compaction that may not fit. If none would, also drops the {@link
-   * DeadFiles}.
+   * Flushes, without starting a compaction that may not fit. If the room is too small for RocksDB's
+   * own compactions, also deletes the {@link DeadFiles}, those whose keys are all deleted, which
+   * needs no space.
    *
-   * @return false if a compaction should wait, because the other half of a split has yet to drop
-   *     the same files, or because rewriting the files that it shares would only fill the disk
+   * <p>After a split, the stores of both halves have hard links to the same files. The space of
+   * such a file is freed only when both stores have dropped it.
+   *
+   * @return false if a compaction should wait: either dead files were just deleted, which the other
+   *     half of a split may have yet to drop, or level 0 has so many shared files that rewriting
+   *     them would only fill the disk
    */
   boolean prepare(long roomBytes) throws RocksDBException {
     if (!flushAndStop(roomBytes)) {
@@ -70,7 +79,11 @@ final class RangeCompaction implements AutoCloseable {
     return !DeadFiles.drop(handles) && new Levels(handles).sharedBytes(0) <= roomBytes / 4 * 3;
   }
 
-  /** Returns true if RocksDB's own compactions may not fit, and have been stopped. */
+  /**
+   * Flushes. If the store is larger than the room, first pauses RocksDB's own compactions, so that
+   * the flush starts none. If the largest of them may not fit, also aborts those that are running,
+   * and returns true.
+   */
   private boolean flushAndStop(long roomBytes) throws RocksDBException {
     boolean isPaused = limiter.limit(handles, roomBytes, true);
     handles.flush();
@@ -102,6 +115,7 @@ final class RangeCompaction implements AutoCloseable {
     }
     mark(first, last);
     handles.flush();
+    // The flush has put the marks into a new file of level 0, so that level may need staging again.
     if (isStaged || (limiter.limit(handles, roomBytes, false) && flushAndStop(roomBytes))) {
       stage(stepBytes);
     }
@@ -109,10 +123,13 @@ final class RangeCompaction implements AutoCloseable {
   }
 
   /**
-   * Empties level 0, oldest files first. They are cut into pieces in level 1, and the pieces are
-   * merged into the staging level a few at a time. A piece with very many keys below it waits for
-   * the next pieces. Those of the last files stay, and RocksDB cuts them on its way through the
-   * empty level 2.
+   * Empties level 0, oldest files first. Each pass cuts about one step of files into pieces in
+   * level 1, and the next pass begins by merging those pieces into the staging level, a few at a
+   * time.
+   *
+   * <p>A piece that overlaps too much data below it to fit into a step is left where it is, and
+   * waits for the pieces of the next files. The pieces of the last pass stay in level 1 too. The
+   * final compaction moves them through the empty level 2, and RocksDB cuts them on the way.
    */
   private void stage(long stepBytes) throws RocksDBException {
     // Files that arrive meanwhile are not waited for, or writers could keep this going.
@@ -126,8 +143,8 @@ final class RangeCompaction implements AutoCloseable {
         return;
       }
       int from = level0.size() - 1;
-      // The only hope for a file that cannot be copied is that the newer ones have deleted its
-      // keys.
+      // If the oldest file is larger than the free space, it cannot be rewritten alone. The only
+      // hope is that the newer files have deleted its keys, so all are compacted together.
       boolean takesAll = level0.get(from).size() > usableBytes(level0.get(from));
       while (from > 0
           && (takesAll || Levels.bytes(level0.subList(from - 1, level0.size())) <= stepBytes)) {
@@ -143,6 +160,11 @@ final class RangeCompaction implements AutoCloseable {
     return new File(onDisk.path()).getUsableSpace();
   }
 
+  /**
+   * Moves the files of a level into the staging level. First cuts large files into pieces. Then
+   * each step takes as many neighbouring pieces as fit, together with the files that they overlap
+   * below. A piece that does not fit even alone is skipped.
+   */
   private void mergeIntoStaging(int level, long stepBytes) throws RocksDBException {
     long pieceBytes = stepBytes / PIECES_PER_STEP;
     for (SstFileMetaData file : new Levels(handles).in(level)) {
@@ -182,9 +204,12 @@ final class RangeCompaction implements AutoCloseable {
   }
 
   /**
-   * Deletes an absent key in each file that must be rewritten, which changes no data. RocksDB cuts
-   * a file along the files below it, but only when something from above is merged into it, and it
-   * cuts a range tombstone only at a key.
+   * Writes a tombstone into the key range of each file that must be rewritten. The tombstone is for
+   * a key that does not exist, so it changes no data.
+   *
+   * <p>RocksDB cuts a file at the boundaries of the files below it, which keeps later steps small.
+   * But it does so only when something from a higher level is merged into that file, and it cuts a
+   * range tombstone only at a key. The new tombstone provides both.
    */
   private void mark(byte[] first, byte[] last) throws RocksDBException {
     Levels tables = new Levels(handles);
@@ -218,8 +243,12 @@ final class RangeCompaction implements AutoCloseable {
   }
 
   /**
-   * After a compaction has filled the disk, RocksDB asks for twice the usual room, until as much is
-   * free as its last compaction had to read. Rewriting the smallest file lowers that amount.
+   * Helps RocksDB to accept compactions again after one has filled the disk. From then on RocksDB
+   * demands twice the usual free space for a compaction, until the free space reaches the input
+   * size of its last compaction. Rewriting the smallest file makes that last compaction a small
+   * one.
+   *
+   * @param failed the compaction's error, to which a further error is added as suppressed
    */
   private void endRefusals(RocksDBException failed) {
     try {

@@ -20,9 +20,13 @@ import org.rocksdb.SstFileReader;
 import org.rocksdb.SstFileReaderIterator;
 
 /**
- * Finds table files whose values were replaced by much smaller ones, or deleted. RocksDB compacts
- * by the bytes that arrive, so it would keep such a file for ever. No counter shows them either, so
- * entries are sampled in proportion to their size, and compared with their key's present value.
+ * Finds and compacts table files whose values were replaced by much smaller ones, or deleted.
+ * RocksDB schedules compactions by the bytes that are written. If values of 1 MiB are overwritten
+ * with values of 10 bytes, hardly any are, so RocksDB would keep the old file for ever.
+ *
+ * <p>None of RocksDB's counters shows this garbage either. So this class samples the entries of
+ * each file in proportion to their size, and compares each with the present value of its key. A
+ * <i>search</i> visits every file once, one file in each {@link #step}.
  *
  * <p>One thread at a time may use it, between {@link RocksHandles#enter} and {@link
  * RocksHandles#exit}.
@@ -34,7 +38,10 @@ final class ShrunkValues {
   /** A file is rewritten if that frees this share of it. */
   private static final double MIN_SHARE = 0.3;
 
-  /** A compaction may take this many times the file's size. */
+  /**
+   * A file is skipped if all files together have more than this many times its size in its key
+   * range, because the compaction would have to rewrite all that.
+   */
   private static final int MAX_REWRITTEN = 4;
 
   private final RocksHandles handles;
@@ -59,13 +66,15 @@ final class ShrunkValues {
     }
     files.keySet().retainAll(unsampled);
     unsampled.retainAll(files.keySet());
-    // The deepest first: its few keys make a small compaction, and it takes the upper files along.
+    // The file of the deepest level comes first. It covers few keys, so its compaction is small,
+    // and that compaction also rewrites the newer data of these keys in the levels above.
     LiveFileMetaData file =
         files.values().stream().max(Comparator.comparingInt(LiveFileMetaData::level)).orElse(null);
     KeyValueStore.GarbageState left = KeyValueStore.GarbageState.MORE_TO_SEARCH;
     if (file != null) {
       unsampled.remove(file.fileName());
-      // The compaction rewrites all files of these keys, and they also decide where samples fall.
+      // The other files in this key range matter twice: the compaction rewrites them too, and their
+      // sizes also count when the places of the samples are computed.
       long rangeBytes = RangeSize.inFiles(handles).bytes(file.smallestKey(), file.largestKey());
       if (file.size() >= rangeBytes / MAX_REWRITTEN && garbageShare(file) >= MIN_SHARE) {
         reclaimer.compact(file, roomBytes);
@@ -75,6 +84,11 @@ final class ShrunkValues {
     return unsampled.isEmpty() ? KeyValueStore.GarbageState.DONE : left;
   }
 
+  /**
+   * Estimates the share of a file that a compaction would free. Takes samples at places that divide
+   * the data of the file's key range evenly, and averages by how much each sampled entry has
+   * shrunk. A deleted key has shrunk entirely.
+   */
   private double garbageShare(LiveFileMetaData file) {
     RangeSize sizes = RangeSize.inFiles(handles);
     byte[] firstByte = new byte[1];
@@ -87,7 +101,8 @@ final class ShrunkValues {
       Set<ByteBuffer> sampled = new HashSet<>();
       try (SstFileReaderIterator entries = reader.newIterator(uncached)) {
         for (int sample = 0; sample < SAMPLES; sample++) {
-          // A large value ends its block, and the place lies just behind a block.
+          // RocksDB measures sizes in whole blocks, so the place is a key just behind a block. A
+          // large value is the last entry of its block, so the seek goes backwards to find it.
           byte[] place =
               sizes.place(file.smallestKey(), file.largestKey(), (sample + 0.5) / SAMPLES, 0);
           entries.seekForPrev(place);
@@ -95,7 +110,9 @@ final class ShrunkValues {
             byte[] key = entries.key();
             int before = key.length + entries.value(ByteBuffer.wrap(firstByte));
             if (!sampled.add(ByteBuffer.wrap(key)) && before < file.size() / SAMPLES) {
-              continue; // the data of other files lies behind this small entry
+              // An entry this small was hit again only because other files have much data right
+              // after its key. That data says nothing about this file.
+              continue;
             }
             int now = handles.db.get(uncached, key, firstByte);
             shares +=

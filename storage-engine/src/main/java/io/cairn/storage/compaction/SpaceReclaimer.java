@@ -22,6 +22,12 @@ import org.rocksdb.SstFileMetaData;
  * cause a compaction, and a full disk accepts none.
  *
  * <p>Any thread may call it between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
+ *
+ * <p>The two kinds of deletes are tracked differently. RocksDB counts the tombstones of single keys
+ * in each file. Range deletes are reported to {@link #onDeleted}, and remembered in memory. In both
+ * cases a <i>snapshot</i>, which each open cursor has, makes a compaction keep the values that the
+ * cursor can still see. RocksDB numbers all writes, and a snapshot sees those up to its <i>sequence
+ * number</i>.
  */
 public final class SpaceReclaimer implements AutoCloseable {
   private static final long UNKNOWN = -1;
@@ -32,7 +38,8 @@ public final class SpaceReclaimer implements AutoCloseable {
   private final RangeCompaction compaction;
 
   /**
-   * Forces a rewrite of the last level, to which a file of tombstones would otherwise only move.
+   * For {@link #compactMeta}. Forces a rewrite of the last level, because RocksDB would otherwise
+   * only move a file of tombstones there, and not drop them.
    */
   private final CompactRangeOptions metaOptions =
       new CompactRangeOptions()
@@ -44,7 +51,9 @@ public final class SpaceReclaimer implements AutoCloseable {
 
   /**
    * The sequence number of the oldest snapshot during the last {@link #reclaim}, which had to keep
-   * the values that this snapshot saw.
+   * the values that this snapshot saw; 0 if there was no snapshot. While the oldest snapshot is
+   * still the same, compacting the last level again would free nothing. {@link #UNKNOWN} before the
+   * first reclaim, and after one that compacted only deleted ranges.
    */
   private volatile long sparedSequence = UNKNOWN;
 
@@ -54,8 +63,12 @@ public final class SpaceReclaimer implements AutoCloseable {
   /** The sequence number at which the first of the {@link #ranges} was deleted. */
   private volatile long firstRangeSequence;
 
-  /** Stored keys from {@code start} to {@code end}, among which this many bytes are deleted. */
+  /**
+   * A range of keys as RocksDB stores them, and an estimate of the bytes that range deletes have
+   * removed within it.
+   */
   private record Span(byte[] start, byte[] end, long bytes) {
+    /** Returns the smallest span that encloses both, with the sum of their bytes. */
     Span with(@Nullable Span other) {
       return other == null
           ? this
@@ -72,6 +85,7 @@ public final class SpaceReclaimer implements AutoCloseable {
     compaction = new RangeCompaction(handles, limiter);
   }
 
+  /** Notes a range that a batch has just deleted, so that the next reclaim compacts it. */
   public void onDeleted(ScanRange range) {
     long bytes = new RangeSize(handles, range).bytes();
     if (inRanges() == 0) {
@@ -105,7 +119,8 @@ public final class SpaceReclaimer implements AutoCloseable {
     }
     long ofKeys = deletions * Math.max(1, bytes / Math.max(1, entries - deletions));
     long oldest = oldestSnapshot();
-    // While a snapshot keeps the ranges, compacting them would only copy them.
+    // While a snapshot from before the range deletes exists, compacting the ranges would only copy
+    // them. They then count as one byte, which still shows that something is deleted.
     return ofKeys
         + (oldest != 0 && oldest < firstRangeSequence ? Math.min(1, inRanges()) : inRanges());
   }
@@ -148,6 +163,8 @@ public final class SpaceReclaimer implements AutoCloseable {
       long snapshot = oldestSnapshot();
       Span span = taken;
       if (span == null) {
+        // If RocksDB's own compactions are paused for lack of space and have work waiting, the
+        // whole store is compacted in their place.
         span = limiter.isBehind(handles) ? ALL : deletedKeysOrNull();
       }
       if (span != null) {
@@ -204,6 +221,7 @@ public final class SpaceReclaimer implements AutoCloseable {
     compact(new Span(file.smallestKey(), file.largestKey(), 0), roomBytes);
   }
 
+  /** Compacts the column family {@code meta}, which has the index of expiry times. */
   void compactMeta() throws RocksDBException {
     handles.flush();
     handles.db.compactRange(handles.meta, null, null, metaOptions);

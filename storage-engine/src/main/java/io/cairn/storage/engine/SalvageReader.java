@@ -46,20 +46,32 @@ public final class SalvageReader implements Closeable {
     void onRecord(byte[] key, StoredRecord record) throws IOException;
   }
 
+  /** The scratch folder with the links to the store's files. */
   private final Path copy;
   private final long logStartOffset;
   private final Consumer<String> onDamage;
+  /** The tables that can be opened, although they may have bad blocks. */
   private final List<TableFile> readable = new ArrayList<>();
+  /** The tables that are missing or cannot be opened. */
   private final List<TableFile> unreadable = new ArrayList<>();
+  /**
+   * What could be read of the column family {@code meta}: the applied offset, the format, the clock
+   * and the system entries.
+   */
   private final NavigableMap<byte[], byte[]> meta = new TreeMap<>(Arrays::compareUnsigned);
 
   /** All tables, opened through the manifest; null if the manifest is not used. */
   private @Nullable TableView manifestView;
 
-  /** The caller's log has all writes that RocksDB has numbered above this. */
+  /**
+   * A RocksDB sequence number above which all writes are also in the caller's log. Damage to a
+   * table that has only such writes is no loss, because the caller replays them. {@link
+   * Long#MAX_VALUE} if no such number is known.
+   */
   private long loggedSequence = Long.MAX_VALUE;
 
   private boolean isIntact = true;
+  /** True if {@link #meta} was read without a loss, and has the format version. */
   private boolean hasMeta;
 
   private SalvageReader(Path copy, long logStartOffset, Consumer<String> onDamage) {
@@ -124,7 +136,19 @@ public final class SalvageReader implements Closeable {
     }
   }
 
-  /** Returns false if the manifest is unusable, or is cut short before tables that are needed. */
+  /**
+   * Takes the list of tables from the manifest, RocksDB's record of the files that make up the
+   * store. Returns false if the manifest is unusable, or is cut short before tables that are
+   * needed.
+   *
+   * <p>A manifest that has lost its end still opens, but describes an earlier state. The sign of
+   * that is a table in the folder that is newer than all tables in the manifest. A flush or
+   * compaction that a crash has interrupted leaves such a table too. So the manifest is rejected
+   * only if, in addition, one of its tables is gone, or its applied offset lies before the start of
+   * the caller's log.
+   *
+   * @param present the tables that are in the store's folder
+   */
   private boolean loadByManifest(Path store, List<Path> present) throws IOException {
     List<Path> manifests = files(store, "MANIFEST-\\d+");
     if (manifests.isEmpty()) {
@@ -179,7 +203,10 @@ public final class SalvageReader implements Closeable {
 
   /**
    * Sets {@link #loggedSequence}. Each batch ends by writing the applied offset, so a flushed table
-   * of the meta family relates a log offset to a RocksDB sequence number.
+   * of the meta family relates a log offset to a RocksDB sequence number. For example, if such a
+   * table has the applied offset 500 and ends at sequence number 9,000, all writes above 9,000 have
+   * offsets from 500 on. If the log starts at 500 or earlier, it has them all. The lowest such
+   * number is kept.
    */
   private void findLoggedSequence() throws IOException {
     for (TableFile table : readable) {
@@ -272,6 +299,10 @@ public final class SalvageReader implements Closeable {
         .toList();
   }
 
+  /**
+   * Scans the column family {@code meta}, or else that of the data. Returns the ranges that could
+   * not be read, except those whose writes are all in the caller's log.
+   */
   private List<ScanRange> scanFamily(
       boolean isMeta, byte[] start, byte[] end, TableScan.Visitor visitor) throws IOException {
     TableScan scan = new TableScan(copy, isMeta, visitor);

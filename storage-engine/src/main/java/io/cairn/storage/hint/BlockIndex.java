@@ -8,14 +8,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The index of a table file, which names the data block of a key. A lookup reads one part of it: a
- * partition if the index has partitions, and otherwise a slice of a few dozen entries. Thread-safe.
+ * The index of a table file, which tells the read hints in which data block a key would be. It has
+ * one entry for each data block, in key order. Thread-safe.
+ *
+ * <p>A lookup reads only one <i>part</i> of the index, which a {@link Directory} finds. If RocksDB
+ * has written the index in partitions, those are the parts. Otherwise the index is one large block,
+ * and this class divides it into <i>slices</i> of a few dozen entries.
  */
 final class BlockIndex {
+  /** The least size of a slice, except for the last one. */
   private static final int SLICE_BYTES = 384;
 
   private final Directory parts;
   private final boolean isPartitioned;
+  /**
+   * The bytes of a sequence number that follow each key of the index: 8 or 0. Lookups ignore them.
+   */
   private final int suffixBytes;
 
   BlockIndex(TableLayout layout, TableReader reader, Allocation memory) {
@@ -30,6 +38,9 @@ final class BlockIndex {
                 : slices(entries, layout.index().offset(), suffixBytes),
             layout.heads(),
             memory);
+    // A slice of a compressed index cannot be read from the file, so the uncompressed index must
+    // stay in memory. Any other index is kept only if memory is plentiful, which saves a system
+    // call for each lookup.
     if (!isPartitioned && BlockEntries.isCompressed(block, block.length)) {
       parts.keep(entries.bytes(), memory, Need.OFTEN);
     } else {
@@ -37,6 +48,11 @@ final class BlockIndex {
     }
   }
 
+  /**
+   * Divides an index into slices. Each begins at a <i>restart point</i>, an entry with a whole key.
+   * Reading can begin only there, because other entries store just the difference from the key
+   * before.
+   */
   private static List<Part> slices(BlockEntries entries, long indexOffset, int suffixBytes) {
     List<Part> slices = new ArrayList<>();
     int start = 0;

@@ -13,17 +13,28 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the part of an index or a filter that covers a key, and reads it. The list of the parts is
- * in native memory. So are their bytes if {@link HintMemory} has room; otherwise they are read from
- * the file. Thread-safe.
+ * Finds the <i>part</i> of a table file's index or Bloom filter that covers a key, and reads it. A
+ * part is a range of bytes in the file: one of RocksDB's partitions, a slice of an unpartitioned
+ * index, or a whole unpartitioned filter. Thread-safe.
+ *
+ * <p>The list of the parts is in native memory. So are their bytes if {@link HintMemory} has room;
+ * otherwise they are read from the file. The list has three sections, each in the order of the
+ * parts:
+ *
+ * <ul>
+ *   <li>The <i>head</i> of each part's last key: the eight bytes after the prefix that all keys of
+ *       the table share, as a number. A binary search compares these, and so touches little memory.
+ *   <li>A <i>record</i> for each part, with its place in the file, and the place of its last key in
+ *       the third section.
+ *   <li>The last keys themselves, which the search needs only if two heads are equal.
+ * </ul>
  */
 final class Directory {
 
   /** A part, which covers the keys after those of the part before it, up to {@code lastKey}. */
   record Part(byte[] lastKey, Extent extent) {}
 
-  // The positions in the record of a part. The heads of all keys come before the records, and the
-  // keys after them.
+  // The positions of the fields in the record of a part.
   private static final int OFFSET = 0;
   private static final int LENGTH = 8;
   private static final int KEY_OFFSET = 16;
@@ -32,6 +43,7 @@ final class Directory {
 
   private final int count;
   private final KeyHeads heads;
+  /** All three sections of the list. */
   private final MemorySegment records;
 
   /** Reaches from the first part to the end of the last. */
@@ -61,11 +73,17 @@ final class Directory {
     }
   }
 
+  /** Returns the position of a part's record in {@link #records}. */
   private long record(int part) {
     return (long) count * Long.BYTES + (long) part * RECORD_BYTES;
   }
 
-  /** Returns the partitions that the top level of a partitioned index or filter lists. */
+  /**
+   * Returns the partitions that the top level of a partitioned index or filter lists. Throws if the
+   * list is implausibly large, as in a damaged file.
+   *
+   * @param suffixBytes the bytes of a sequence number after each key, which are cut off
+   */
   static List<Part> partitions(BlockEntries topLevel, int suffixBytes) {
     List<Part> parts = new ArrayList<>();
     long keyBytes = 0;
@@ -76,7 +94,11 @@ final class Directory {
     return parts;
   }
 
-  /** Copies the parts from the file, if there is room. */
+  /**
+   * Copies the parts from the file into native memory, if there is room.
+   *
+   * @param need how much the copy is needed, which decides how full it may make the memory
+   */
   void keepIfRoom(TableReader reader, Allocation memory, Need need) {
     boolean isSmall = span.length() > 0 && span.length() <= BlockEntries.MAX_BLOCK_BYTES;
     MemorySegment room = isSmall ? memory.allocateOrNull(span.length(), need) : null;
@@ -86,7 +108,10 @@ final class Directory {
     }
   }
 
-  /** Keeps the bytes of the parts, which the file does not have in this form. */
+  /**
+   * Keeps the given bytes as those of the parts, and throws if there is no room. This is for a
+   * compressed index, whose parts cannot be read from the file.
+   */
   void keep(byte[] bytes, Allocation memory, Need need) {
     copy = memory.allocate(span.length(), need);
     MemorySegment.copy(bytes, 0, copy, JAVA_BYTE, 0, (int) span.length());
@@ -119,7 +144,11 @@ final class Directory {
     return Arrays.compareUnsigned(last, 0, length, key, 0, key.length) < 0;
   }
 
-  /** Reads bytes of a part, as {@link TableReader#readOrNull} does. */
+  /**
+   * Reads bytes of a part into the start of an array that is valid until the reader's next call.
+   *
+   * @param waits false to return null instead of waiting for the disk
+   */
   byte @Nullable [] readOrNull(Extent bytes, TableReader reader, boolean waits) {
     return copy == null
         ? reader.readOrNull(bytes, waits)

@@ -12,12 +12,21 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileMetaData;
 
 /**
- * Follows the table files of a store through its flushes and compactions, and lets as many of them
- * keep a descriptor as RocksDB leaves of the store's limit. Thread-safe.
+ * Keeps the read hints' list of a store's table files current through flushes and compactions. The
+ * list consists of <i>runs</i>: tables in key order that do not overlap. Each file of level 0 is a
+ * run, and so is each deeper level. Thread-safe.
+ *
+ * <p>The hints open the table files a second time, and share the store's limit of open files with
+ * RocksDB. One descriptor for each table is left to RocksDB, and only the rest may stay open for
+ * hints. With a limit of 100 and 70 tables, 30 tables may keep their descriptor.
  */
 final class LiveTables {
 
-  /** The runs that RocksDB had at a version of its state. */
+  /**
+   * The runs at one moment.
+   *
+   * @param version RocksDB's "super version" number, which rises whenever its files change
+   */
   private record Listing(long version, List<SortedRun> runs) {}
 
   private static final Listing NONE = new Listing(-1, List.of());
@@ -41,6 +50,9 @@ final class LiveTables {
     return known.version >= version ? known.runs : list(version);
   }
 
+  /**
+   * Lists the files again. Keeps what is loaded of known tables, and closes those that are gone.
+   */
   private synchronized List<SortedRun> list(long version) {
     if (listing.version < version) {
       Map<String, Table> gone = byName;
@@ -66,6 +78,7 @@ final class LiveTables {
     return listing.runs;
   }
 
+  /** Tells each table whether it may keep its file open between two batches of hints. */
   private synchronized void shareDescriptors() {
     int spare = maxOpenFiles.getAsInt() - byName.size();
     for (Table table : byName.values()) {
@@ -77,7 +90,10 @@ final class LiveTables {
     byName.values().forEach(Table::closeFile);
   }
 
-  /** Frees the memory of tables that are gone, and lets those that could not be loaded retry. */
+  /**
+   * Frees the memory of tables that are gone. Also lets the tables whose filter or index could not
+   * be loaded, as for lack of memory, try again.
+   */
   synchronized void refresh() throws RocksDBException {
     if (!byName.isEmpty()) {
       runs();

@@ -24,7 +24,10 @@ import org.rocksdb.Snapshot;
  * RocksHandles#exit}.
  */
 final class GapIterator implements AutoCloseable {
-  /** A stretch without a key costs about as much as this many deleted keys. */
+  /**
+   * Opening a stretch that turns out to have no key costs about as much as walking over this many
+   * tombstones, and adds that many to {@link #skipped()}.
+   */
   private static final int EMPTY_STRETCH_KEYS = 8;
 
   private static final GapList NO_GAPS = new GapList();
@@ -43,9 +46,8 @@ final class GapIterator implements AutoCloseable {
 
   private @Nullable Stretch stretch;
 
-  // RocksDB counts the skipped tombstones per thread. These are the thread of the last step, and
-  // its
-  // count at the end of that step.
+  // RocksDB keeps a running count of the skipped tombstones for each thread, so a step's own number
+  // is a difference. These are the thread of the last step, and its count at the end of that step.
   private @Nullable Thread thread;
 
   private long counted;
@@ -114,7 +116,11 @@ final class GapIterator implements AutoCloseable {
     return skipped;
   }
 
-  /** Leaves out of {@link #skipped} what this thread has read since the last step. */
+  /**
+   * Makes the next step read the thread's count of tombstones afresh. Call it if this thread has
+   * used another iterator since the last step, whose tombstones would otherwise count as skipped
+   * here.
+   */
   void recount() {
     thread = null;
   }
@@ -179,6 +185,7 @@ final class GapIterator implements AutoCloseable {
     return stretch != null;
   }
 
+  /** Opens the stretch from {@link #start} to the next gap, if any, and moves past that gap. */
   private void openFirst() {
     int index = gaps.firstEndingAfter(start);
     Gap gap = index < gaps.size() ? gaps.get(index) : null;
@@ -186,6 +193,7 @@ final class GapIterator implements AutoCloseable {
     start = gap == null ? end : gap.end();
   }
 
+  /** Like {@link #openFirst} for a reverse scan, backwards from {@link #end}. */
   private void openLast() {
     int index = gaps.firstEndingAfter(end);
     if (index == gaps.size() || !isBefore(gaps.get(index).start(), end)) {
@@ -196,7 +204,9 @@ final class GapIterator implements AutoCloseable {
     end = gap == null ? start : gap.start();
   }
 
-  /** If the bounds cross, an iterator may return keys outside of them. */
+  /**
+   * Opens a stretch unless it is empty. With crossed bounds, RocksDB may return keys outside them.
+   */
   private void maybeOpen(byte[] from, byte[] to) {
     if (isBefore(from, to)) {
       Slice lower = new Slice(from);

@@ -15,18 +15,34 @@ import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
-/** Reads single keys of a store, from the row cache if it can. Thread-safe. */
+/**
+ * Reads single keys of a store: from the row cache, which has the results of recent gets, and
+ * otherwise from RocksDB. Thread-safe.
+ *
+ * <p>{@link #getCached} must not wait for the disk, so it lets RocksDB use only its memtables and
+ * block cache. A <i>miss</i> is a call that RocksDB cannot answer from those, and the caller then
+ * has to repeat the read with {@link #get}. If most calls miss, asking RocksDB is wasted work. So
+ * this class keeps a score of the recent misses, and while that is high, it reports some calls as
+ * misses without asking. At the highest score, only one call in 16 asks RocksDB.
+ */
 public final class KeyReader {
-  /** What a miss adds to {@link #missScore}. Eight hits take it away again. */
+  /**
+   * What a miss adds to {@link #missScore}. A hit takes a quarter off the score, so eight hits
+   * bring the score of one miss back to 0.
+   */
   private static final int MISS = 16;
 
-  /** For each of these in the score, one read after a miss is taken for a miss too. */
+  /**
+   * After a miss, the score divided by this number gives the {@link #assumedMisses}. So four misses
+   * in a row make the next call skip RocksDB, eight make two calls skip it, and so on up to 15.
+   */
   private static final int SCORE_PER_ASSUMED = 4 * MISS;
 
   private static final int MAX_SCORE = 15 * SCORE_PER_ASSUMED;
 
   private final RocksHandles handles;
   private final StoreRows rows;
+  /** Counts the gets, which decide how early level 0 is compacted. */
   private final ReadCost cost;
   private final Prefetcher prefetcher;
   private final LongAdder readNanos = new LongAdder();
@@ -38,8 +54,8 @@ public final class KeyReader {
   private int missScore;
 
   /**
-   * The calls of {@link #getCached} that will not ask RocksDB. Asking costs a fifth of a read from
-   * the file cache, and is wasted if most reads miss.
+   * The number of coming calls of {@link #getCached} that will not ask RocksDB. Asking costs a
+   * fifth of a read from the kernel's page cache, and is wasted if most reads miss.
    */
   private int assumedMisses;
 
@@ -108,6 +124,7 @@ public final class KeyReader {
     return handles.errors.damageOrNull() == null ? rows.get(key) : StoredRecord.notCached();
   }
 
+  /** True if the row cache has answered: with a record, or with null for an absent key. */
   private static boolean isKnown(@Nullable StoredRecord row) {
     return row == null || !row.isNotCached();
   }
@@ -119,9 +136,10 @@ public final class KeyReader {
   }
 
   /**
-   * Returns true if the key may exist and its block is not in the cache. A get reports that case by
-   * an exception, which takes longer than reading the block. After false the caller must still do a
-   * get, because this check reports a damaged key as absent.
+   * Returns true if the key may exist and its block is not in the block cache. This is a cheaper
+   * way to detect a miss: a get reports one by an exception, which takes longer than reading the
+   * block. After false the caller must still do a get, because this check reports a damaged key as
+   * absent.
    */
   private boolean isOnDiskOnly(byte[] key) {
     ReadBuffers scratch = ReadBuffers.ofThread();
@@ -144,6 +162,7 @@ public final class KeyReader {
   /** Reads a key's record into this thread's buffer, and copies it from there into the result. */
   private @Nullable StoredRecord read(ReadOptions readOptions, byte[] key) throws RocksDBException {
     cost.onGet();
+    // The stamp lets the row cache reject this result if a batch is written during the read.
     long stamp = rows.stamp();
     ReadBuffers scratch = ReadBuffers.ofThread();
     byte[] storedKey = scratch.storedKey(key);

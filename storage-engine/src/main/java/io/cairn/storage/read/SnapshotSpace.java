@@ -34,32 +34,49 @@ import org.rocksdb.Slice;
  * <p>One thread may use it, between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
  */
 final class SnapshotSpace {
-  /** A sample ends after this many keys or bytes. The odd number follows no pattern in the data. */
+  /**
+   * A sample ends after this many keys or bytes. The number of keys is odd, so that it is unlikely
+   * to match a regular pattern in the data.
+   */
   private static final int SAMPLE_KEYS = 15;
 
   private static final int SAMPLE_BYTES = 256 << 10;
 
-  /** Only a value above this size must be found exactly, which takes many more steps. */
+  /**
+   * The end of a part may be off by this much. Only a value above this size must be found exactly,
+   * and an exact search takes many more steps.
+   */
   private static final int SLACK_BYTES = 4 << 10;
 
-  /** A view has no key at a place if so many deleted keys lie before it. */
+  /**
+   * An iterator gives up after this many deleted entries in a row, and its view counts as ended.
+   */
   private static final int MAX_SKIPPED = 64;
 
-  /** A snapshot, or without a cursor the store as it is now. */
+  /** An iterator over one cursor's snapshot, or, if the cursor is null, over the current store. */
   private record View(@Nullable OpenCursor cursor, RocksIterator keys) {}
 
-  /** A value is told from the key's other ones by its header. */
+  /**
+   * One of the values that a key has had. Its header has the offset of the write, so equal headers
+   * mean the same value.
+   *
+   * @param bytes the size of the key and the value
+   */
   private record Version(ByteBuffer header, long bytes) {}
 
   private final RocksHandles handles;
   private final List<OpenCursor> cursors;
   private final List<View> views = new ArrayList<>();
 
-  /** The result: the bytes that each group of cursors keeps. The empty group has the live data. */
+  /**
+   * The result: the bytes that each group of cursors keeps. For example, an overwritten value that
+   * the cursors A and B both see counts for the group of A and B, because it is freed only when
+   * both have ended. The empty group has the live data.
+   */
   private final Map<Set<OpenCursor>, Long> shares = new HashMap<>();
 
-  // The parts that were read to their start. They are too small for their size on disk to be exact,
-  // so they are counted together.
+  // The samples that have covered their whole part, and the size of those parts on disk. Such parts
+  // are too small for RocksDB's estimate of their size to be exact, so they are scaled together.
   private final Map<Set<OpenCursor>, Long> wholeParts = new HashMap<>();
   private long wholePartsBytes;
 
@@ -75,7 +92,8 @@ final class SnapshotSpace {
     long partBytes = sizes.bytes() / samples + 1;
     byte[] start = first;
     for (int part = 1; part <= samples; part++) {
-      // A large value ends its block, and the place lies just behind a block.
+      // RocksDB measures sizes in whole blocks, so a part ends just behind a block. A large value
+      // is the last entry of its block, so sampling backwards from the end of the part finds it.
       double share = (double) part / samples;
       byte[] end = part == samples ? last : sizes.place(first, last, share, SLACK_BYTES);
       if (GapList.isBefore(start, end)) {
@@ -87,7 +105,10 @@ final class SnapshotSpace {
     return shares;
   }
 
-  /** Each part has its own iterators, because only a bound stops one amid deleted values. */
+  /**
+   * Opens the views at the end of one part, and samples it. Each part has its own iterators,
+   * because only a bound stops an iterator in a run of deleted values.
+   */
   private void read(byte[] start, byte[] end, long bytes, long usualBytes) throws RocksDBException {
     try (Slice bound = new Slice(StoreFormat.after(start));
         ReadOptions options = new ReadOptions()) {
@@ -113,7 +134,11 @@ final class SnapshotSpace {
   }
 
   /**
-   * @param bytes the size of this part, which is above the usual one if its last key is large
+   * Reads the last keys of a part in all views, and adds the sample to the result.
+   *
+   * @param bytes the size of this part on disk, which is above the usual one if its last key is
+   *     large
+   * @param usualBytes the size that each part would have if the data could be divided evenly
    */
   private void count(long bytes, long usualBytes) throws RocksDBException {
     Map<Set<OpenCursor>, Long> sample = new HashMap<>();
@@ -132,8 +157,11 @@ final class SnapshotSpace {
   }
 
   /**
-   * Scales a sample up to its part, and adds it to the result. Disk space beyond the sample and the
-   * unread data is garbage, which no cursor keeps.
+   * Scales a sample up to its part, and adds it to the result. The sample stands for the part's
+   * size on disk, but for no more than its own bytes and those that were not read. Any disk space
+   * beyond that is garbage, which no cursor keeps.
+   *
+   * @param unreadBytes the most data that the part is assumed to have besides the sample
    */
   private void add(Map<Set<OpenCursor>, Long> sample, long diskBytes, long unreadBytes) {
     long sampleBytes = sample.values().stream().mapToLong(Long::longValue).sum();
@@ -164,7 +192,11 @@ final class SnapshotSpace {
     }
   }
 
-  /** Adds the key's versions to the sample, and moves the views on. Returns their size. */
+  /**
+   * Adds each version of the key to the sample, under the group of cursors that see it. The store's
+   * current version counts for the empty group, even if cursors see it too. Moves the views to
+   * their previous key, and returns the size of all versions.
+   */
   private long take(byte[] key, Map<Set<OpenCursor>, Long> sample) {
     Map<Version, Set<OpenCursor>> readers = new HashMap<>();
     Version present = null;

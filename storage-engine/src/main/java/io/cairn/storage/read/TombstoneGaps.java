@@ -11,17 +11,21 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 
 /**
- * The ranges of a store in which scans found only deleted keys. RocksDB walks over each such key
- * until a compaction drops it, so the head of a queue would get slower with each item. Later scans
- * jump over these gaps.
+ * Remembers the <i>gaps</i> of a store: the key ranges in which scans have found only deleted keys.
+ * RocksDB walks over each tombstone until a compaction drops it. If the store holds a queue,
+ * reading its head would therefore get slower with each item that is removed. Later scans jump over
+ * the gaps.
  *
- * <p>A known gap never has a live key, because a batch takes its puts out of the gaps before it is
- * written. Any thread may use it, between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
+ * <p>A known gap never has a live key. Before a batch is written, each key that it puts is cut out
+ * of its gap, which splits the gap in two. A new gap comes from a scan's snapshot, which may be
+ * old, so it is <i>unproven</i> until {@link #learn} has checked it against the current store.
+ *
+ * <p>Any thread may use it, between {@link RocksHandles#enter} and {@link RocksHandles#exit}.
  */
 public final class TombstoneGaps {
   /**
-   * A gap with fewer entries in memory is not kept, because walking over them is faster than a
-   * seek.
+   * When a gap is split, a side that has fewer entries than this in the memtables, and no data in
+   * files, is dropped. Walking over so few tombstones is faster than a seek.
    */
   private static final int MIN_ENTRIES = 8;
 
@@ -44,7 +48,8 @@ public final class TombstoneGaps {
   }
 
   /**
-   * Returns the gaps. They hold for a snapshot if the same list is returned before and after it.
+   * Returns the gaps. They are valid for a snapshot if this method returns the same list instance
+   * before and after the snapshot is taken.
    */
   GapList known() {
     return known;
@@ -62,12 +67,15 @@ public final class TombstoneGaps {
     underWay = null;
   }
 
+  /** Returns the gaps without the keys that the batch puts; the same instance if none is hit. */
   private GapList withoutPuts(GapList gaps, RocksDbBatch batch) {
     if (gaps.size() == 0) {
       return gaps;
     }
     GapList rest = gaps;
     for (BatchIterator writes = new BatchIterator().start(batch); writes.next(); ) {
+      // Gaps consist of keys as RocksDB stores them, which have a prefix byte before the user's
+      // key. A write without a value is a delete, and leaves its gap intact.
       int from = writes.keyPosition - 1;
       int to = writes.keyPosition + writes.keyLength;
       int index = writes.valueLength == 0 ? -1 : rest.indexOf(writes.bytes, from, to);
@@ -80,6 +88,7 @@ public final class TombstoneGaps {
     return rest;
   }
 
+  /** True if a range has enough tombstones and old values to be worth keeping as a gap. */
   private boolean hasEntries(byte[] start, byte[] end) {
     RangeSize size = RangeSize.inFiles(handles);
     return size.entriesInMemory(start, end) >= MIN_ENTRIES || size.bytes(start, end) > 0;
@@ -87,8 +96,12 @@ public final class TombstoneGaps {
 
   /**
    * Notes a range of stored keys that was empty in a scan's snapshot. Keys may have been put since,
-   * so this reads the range again while it watches the batches. Does nothing while another thread
-   * does that.
+   * so this method first proves the range: it reads the range again in a new snapshot, and cuts out
+   * each live key that it finds. Batches that are written meanwhile cut out their own keys ({@link
+   * #beforeWrite}). What remains is added to the known gaps.
+   *
+   * <p>The range is given up if it has too many live keys. Only one range is proved at a time, so
+   * the call does nothing while another thread is at work.
    */
   void learn(byte[] start, byte[] end) throws RocksDBException {
     if (!beginProof(start, end)) {

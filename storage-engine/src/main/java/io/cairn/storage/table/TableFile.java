@@ -18,10 +18,17 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileReader;
 
 /**
- * A table file of {@code SalvageReader}.
+ * Describes one of RocksDB's table files for the {@code SalvageReader}, which reads a damaged
+ * store. The description comes from the store's manifest if that is usable ({@link #named}).
+ * Otherwise it comes from the file alone ({@link #read}), which leaves its key range, level and
+ * first sequence number unknown.
  *
- * @param keys encloses its stored keys
- * @param firstSequence RocksDB's number of its oldest write; 0 if that is unknown
+ * @param isMeta true if it belongs to the column family {@code meta}, and false if it has the
+ *     users' keys and values
+ * @param keys encloses its keys, as RocksDB stores them; {@link #ANY_KEY} if they are unknown
+ * @param level its level in the LSM tree; 0 if that is unknown
+ * @param firstSequence RocksDB's sequence number of its oldest write; 0 if that is unknown
+ * @param lastSequence the same for its newest write
  */
 public record TableFile(
     Path path, boolean isMeta, ScanRange keys, int level, long firstSequence, long lastSequence) {
@@ -30,15 +37,20 @@ public record TableFile(
   public static final ScanRange ANY_KEY =
       new ScanRange(new byte[] {0}, new byte[] {-1}, false, false);
 
+  /** Orders tables so that a later one has the newer data. Deeper levels are older. */
   static final Comparator<TableFile> OLDEST_FIRST =
       Comparator.comparingInt(TableFile::level)
           .reversed()
           .thenComparingLong(TableFile::lastSequence)
           .thenComparingLong(table -> number(table.path));
 
-  /** The end of a property's name. The Java binding does not offer this property. */
+  /**
+   * The end of the name of the table property that has the newest sequence number. The Java binding
+   * does not offer this property.
+   */
   private static final String LAST_SEQUENCE = "largest.seqno";
 
+  /** How much of a file's end is searched for that property. */
   private static final int PROPERTIES_BYTES = 8192;
 
   /** Describes a table as the manifest does. Its file need not exist. */
@@ -62,6 +74,10 @@ public record TableFile(
     }
   }
 
+  /**
+   * Searches the end of the file for the property's name, and decodes the varint that follows it.
+   * Returns 0 if the name is not found.
+   */
   private static long readLastSequence(Path path) throws IOException {
     ByteBuffer tail = ByteBuffer.allocate(PROPERTIES_BYTES);
     try (FileChannel file = DurableFiles.open(path, StandardOpenOption.READ)) {

@@ -4,6 +4,12 @@ package io.cairn.replication.core;
  * The intervals and timeouts of failure detection and of the controller, in ticks of 50 ms. The
  * relations between them are checked when the class is loaded.
  *
+ * <p>The <i>controller</i> is the leader of the metadata quorum, a Raft group, and a
+ * <i>campaign</i> is a Raft election that a member starts in order to replace it. <i>Placement</i>
+ * is the part of the controller that decides which nodes hold and lead each shard. It normally
+ * <i>spreads</i> the leaders over the nodes. Under load it may <i>gather</i> them on one node,
+ * which is faster until that node is short of CPU.
+ *
  * @param failureTicks the silence after which a process counts as failed
  * @param hintTicks the shorter timeout for a process that another node has reported as unreachable.
  *     Such a report is called a hint.
@@ -33,8 +39,8 @@ public record Timeouts(int failureTicks, int hintTicks, int planTicks) {
   public static final int BEHIND_TICKS = 2 * SECOND;
 
   /**
-   * For this long after a controller has announced itself, a node believes the announcement rather
-   * than its own Raft member.
+   * How long a node believes a heartbeat whose sender says that it is the controller, even if the
+   * node's own Raft member names another controller.
    */
   public static final int GOSSIP_TICKS = 2 * SECOND;
 
@@ -47,7 +53,10 @@ public record Timeouts(int failureTicks, int hintTicks, int planTicks) {
   /** The disk of a node that has been silent for this long is not compared with the others. */
   public static final int DISK_REPORT_EXPIRY_TICKS = 3 * SECOND;
 
-  /** ISR proposals wait this long for the answer to earlier ones, and so form batches. */
+  /**
+   * How long proposals to change a shard's in-sync replicas (its ISR) wait for the answer to
+   * earlier proposals. Those that wait together form a batch.
+   */
   public static final int ISR_BATCH_TICKS = 5;
 
   // Links
@@ -120,11 +129,13 @@ public record Timeouts(int failureTicks, int hintTicks, int planTicks) {
   public static final int MERGE_AFTER_TICKS = 3_600 * SECOND;
 
   /**
-   * For this long after a node has reported that a change feed is copying a shard, the copy counts
-   * as advancing, and so prevents merges.
+   * A change feed may begin with a copy of a shard's entries, and the shard must not be merged
+   * meanwhile. The copy counts as under way for this long after a node has last reported it.
    */
   public static final int FEED_COPY_TICKS = 5 * SECOND;
 
+  // The waiting periods of placement, in multiples of planTicks. The methods that return them, such
+  // as settleTicks(), explain each.
   private static final int SETTLE_PLANS = 10;
   private static final int BALANCED_PLANS = 120;
   private static final int STRAIN_PLANS = 10;

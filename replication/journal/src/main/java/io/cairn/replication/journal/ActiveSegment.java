@@ -18,9 +18,11 @@ import net.openhft.chronicle.wire.DocumentContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A segment that this process created and appends to: a Chronicle queue with one cycle file, filled
- * with zeros ahead of the records. Every page is written before it is touched through a mapping,
- * where a full disk would end the process.
+ * A segment of the log that this process created and appends to. It is a Chronicle queue with a
+ * single data file, which the library calls a <i>cycle file</i> and writes through a memory
+ * mapping. If the disk is full, touching a mapped page that has no space yet would end the process,
+ * while an ordinary write only throws an exception. So the file is <i>filled</i> with zeros ahead
+ * of the records, by ordinary writes.
  *
  * <p>{@link SegmentAllocator} creates the segment and preallocates its space, and {@link
  * SegmentWriter} appends to it. The file has the records up to {@link #position}, and zeros up to
@@ -62,7 +64,9 @@ final class ActiveSegment implements AutoCloseable {
   /** Used only to identify pages to the kernel, and never read or written. Null except on Linux. */
   private final @Nullable MappedByteBuffer mapping;
 
+  /** Tells which pages are still in the kernel's cache. Null if there is no {@link #mapping}. */
   private final @Nullable CachedPages cached;
+
   private final SegmentSyncer syncer;
 
   private Path directory;
@@ -70,7 +74,10 @@ final class ActiveSegment implements AutoCloseable {
   /** The cycle file in the directory. */
   private Path file;
 
-  /** The segment's random number from the manifest, which goes into the check of each entry. */
+  /**
+   * The segment's random number, which the log's manifest records. It goes into the checksum of
+   * each entry's prefix.
+   */
   private long salt;
 
   /** The failure state of the log that uses this segment; null until {@link #activate}. */
@@ -78,7 +85,10 @@ final class ActiveSegment implements AutoCloseable {
 
   private boolean closed;
 
-  /** The end of the pages that {@link #refresh} has written, or that hold records. */
+  /**
+   * The end of the pages that {@link #refresh} has prepared for appends, or that hold records. An
+   * entry before this position needs no refresh.
+   */
   private long freshEnd;
 
   /**
@@ -311,6 +321,7 @@ final class ActiveSegment implements AutoCloseable {
     }
   }
 
+  /** True if the file is already filled far enough for a record of this length. */
   boolean hasReserved(int recordBytes) {
     return endNeededFor(recordBytes) <= filledEnd;
   }
@@ -322,6 +333,8 @@ final class ActiveSegment implements AutoCloseable {
   void reserve(int recordBytes) throws IOException {
     long needed = endNeededFor(recordBytes);
     if (needed > filledEnd) {
+      // Allocated pages that only this record will use are filled in large writes. The pages after
+      // them are filled one by one, because later records may dirty them through the mapping.
       long lastPage =
           pageEnd(Math.min(allocatedEnd, position.get() + recordBytes)) - Disk.PAGE_BYTES;
       writeZeros(lastPage, LARGE_WRITE_BYTES);
@@ -339,6 +352,8 @@ final class ActiveSegment implements AutoCloseable {
   /**
    * Appends a record that {@link #fits}.
    *
+   * @param durableEndOffset how far the log is fsynced now. The entry stores it, so that recovery
+   *     can tell damaged records from a torn tail.
    * @return the position at which its entry begins
    */
   long append(LogRecord record, long durableEndOffset) throws IOException {
@@ -374,19 +389,21 @@ final class ActiveSegment implements AutoCloseable {
         }
       }
     }
-    // Published only now that the entry has its header word, because another thread may fsync up to
-    // this position. A release store is enough here and for the log's other ends; a full fence
-    // would wait for the page.
+    // Published only now that Chronicle has completed the entry by writing its header word, because
+    // another thread may fsync up to this position. A release store is enough here, and for the
+    // log's other end positions; a full fence would wait for the store into the mapped page.
     position.setRelease(end);
     return start - Entry.HEADER_WORD_BYTES;
   }
 
   /**
-   * Rewrites the zeros of the pages that an entry is about to use, and of the page where the next
-   * entry begins. They were filled long ago, and the kernel may have evicted them since. A write
+   * Prepares the pages that an entry is about to use, and the page where the next entry begins.
+   *
+   * <p>They were filled with zeros long ago, and the kernel may have evicted them since. A write
    * through the mapping would then wait for the kernel to read them back, in units of up to 2 MB.
-   * Each fsync would also write a whole unit ({@link Disk#write}). Pages that are still cached are
-   * made writable instead, many at once.
+   * Each fsync would also write a whole unit ({@link Disk#write}). Writing the zeros again, one
+   * page at a time, puts the pages back into the cache without either cost. Pages that are known to
+   * be cached are not written again, but pre-faulted as writable, many at once.
    *
    * @param start position of the entry's contents; everything after it is zeros
    */
@@ -442,8 +459,9 @@ final class ActiveSegment implements AutoCloseable {
   }
 
   /**
-   * Fsyncs this segment's own file, so that the shared journal need not keep its records. If the
-   * fsync fails, the log has failed. May be called from any thread.
+   * Fsyncs this segment's own file. New records are often durable only through their copies in the
+   * node's shared journal, which can drop the copies after this call. If the fsync fails, the log
+   * has failed. May be called from any thread.
    *
    * @return false if the journal must keep the records
    */

@@ -25,11 +25,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the {@link SharedJournal} that an earlier process has left. At a start, {@link #restore}
- * writes its contents back into the logs. Tools that must not change a log read the journal as
- * {@link Patches} instead. A <i>gap</i> is a damaged or missing part of the journal.
+ * Reads the {@link SharedJournal} that an earlier process has left. The journal has copies of the
+ * newest entries of all logs of a node, so that one fsync makes them all durable. After a crash the
+ * logs' own files may lack those entries, so at a start, {@link #restore} writes them back. Tools
+ * that must not change a log read the journal as {@link Patches} instead. A <i>gap</i> is a damaged
+ * or missing part of the journal.
  *
- * <p>Each record of the journal is one put, whose value consists of copies of the logs' entries:
+ * <p>Only the last segment of a log can be <i>open</i>, and need its copies. A <i>sealed</i>
+ * segment was fsynced when it was finished. A copy names its segment by the <i>salt</i>, a random
+ * number that the log's manifest records for each segment.
+ *
+ * <p>The journal is itself a log. Each of its records is one put, whose value consists of copies of
+ * the logs' entries:
  *
  * <pre>
  *    0 i64 salt       of the segment
@@ -41,7 +48,11 @@ import org.slf4j.LoggerFactory;
 final class JournalReader {
   static final int HEADER_BYTES = 20;
 
-  /** An open segment's file has at least two blocks after its records, until it is sealed. */
+  /**
+   * Until a segment is sealed, its file extends two of Chronicle's mapping blocks or more beyond
+   * its records, which is at least this many bytes. A shorter tail may mean that the file was cut
+   * short.
+   */
   private static final int MIN_TAIL_BYTES = 2 << 20;
 
   private static final Logger LOG = LoggerFactory.getLogger(JournalReader.class);
@@ -71,8 +82,8 @@ final class JournalReader {
     @Nullable String gap;
 
     /**
-     * The position of this segment's first copy after that gap. If the segment's records reach that
-     * position without a break, the gap has cost this log nothing.
+     * The position of this segment's first copy after that gap. {@code Long.MAX_VALUE} if no copy
+     * has followed the gap.
      */
     long firstCopyPosition = Long.MAX_VALUE;
 
@@ -97,6 +108,10 @@ final class JournalReader {
       firstCopyPosition = Math.min(firstCopyPosition, position);
     }
 
+    /**
+     * True if the segment's file has an unbroken chain of records up to its first copy after the
+     * gap, so that the gap has cost this log nothing.
+     */
     boolean recordsReachFirstCopy() throws IOException {
       try (FileWindow window = FileWindow.openPastBadPages(file)) {
         return firstCopyPosition < window.fileBytes()
@@ -251,6 +266,8 @@ final class JournalReader {
           visitCopies(
               ByteBuffer.wrap(put.array(), put.valuePosition(), put.valueLength()), visitor);
         }
+        // The chain of intact records ends here. That is a gap if the journal is known to have been
+        // fsynced beyond this point, or if damage hides what follows.
         if (at.nextOffset() < Math.max(durable, at.durableMark())
             || (seal == null && hidesEnd(window, at))) {
           visitor.onGap("the journal is damaged at position " + at.endPosition() + " of " + file);
@@ -260,7 +277,10 @@ final class JournalReader {
   }
 
   /**
-   * True if the file is unreadable or cut short after the cursor's last record. No crash does that.
+   * True if damage may hide further records after the cursor's last one, because the file is
+   * unreadable or cut short there. No crash does that. A file with a short tail counts as cut short
+   * if it has no record, does not end at a page boundary, or has a torn entry after its last
+   * record.
    */
   static boolean hidesEnd(FileWindow window, SegmentCursor at) throws IOException {
     long end = at.endPosition();

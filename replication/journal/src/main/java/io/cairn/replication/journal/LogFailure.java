@@ -10,7 +10,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The first failure of a log, which is final. Any thread may report a failure or check for one. */
+/**
+ * Remembers what has gone wrong with one shard's write-ahead log. Any thread may report a failure
+ * or check for one.
+ *
+ * <p>A <i>failure</i>, such as a failed fsync, is final: the first one is kept, and {@link
+ * #checkNone} throws from then on. <i>Damage</i> is a corrupt record or file. Damage that a reader
+ * finds is no failure, because the log can still append, and can read its other records.
+ */
 final class LogFailure {
   private static final Logger LOG = LoggerFactory.getLogger(LogFailure.class);
 
@@ -59,13 +66,17 @@ final class LogFailure {
     return known;
   }
 
-  /** Remembers damage. That alone is no failure: the log can still append, and read elsewhere. */
+  /** Remembers the exception if it is the first that reports damage. Does not fail the log. */
   void noteIfDamage(LogFailedException met) {
     if (damage == null && met instanceof LogCorruptedException found) {
       damage = found;
     }
   }
 
+  /**
+   * Forgets the damage, once all records have been read from the files without an error. A log that
+   * has failed keeps its damage.
+   */
   synchronized void forgetDamage() {
     if (first == null) {
       damage = null;
@@ -82,11 +93,13 @@ final class LogFailure {
   }
 
   /**
-   * Runs the work once and records its failure, unless that is a full disk. The thread must not be
-   * interrupted.
+   * Runs the work once, and fails the log if it throws. A full disk ({@code LogFullException}) is
+   * passed on without failing the log. The thread must not be interrupted.
    */
   void guard(Work work) {
     checkNone();
+    // Any error that Chronicle Queue reports on this thread now fails this log, even if the library
+    // does not throw it. The check after the work notices that.
     ChronicleSetup.enter(this);
     try {
       if (Thread.currentThread().isInterrupted()) {

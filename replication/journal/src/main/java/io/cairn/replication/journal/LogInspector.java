@@ -12,6 +12,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads the log of a stopped node and reports every record and problem. It changes nothing, and
  * after damage continues with the next segment.
+ *
+ * <p>A log is a series of files, its <i>segments</i>, which its <i>manifest</i> lists. Each record
+ * names the CRC of the record before it, also across segments. After a power cut, the newest
+ * records may exist only as copies in the node's {@link SharedJournal}. The inspector reads a
+ * segment as if those copies had been written back to it, as a restart would do.
  */
 public final class LogInspector {
   private final Path directory;
@@ -150,6 +155,7 @@ public final class LogInspector {
         visitor.onRecord(new RecordFound(segment.name(), cursor.recordPosition(), record));
       }
       checkEnd(segment, seal, cursor, visitor);
+      // The window shows unreadable pages as zeros, and notes where the last of them ends.
       if (window.badEnd() > 0) {
         report(
             visitor,
@@ -158,6 +164,8 @@ public final class LogInspector {
             true,
             "the page before this position cannot be read");
       }
+      // The open segment may lack its newest records if a part of the journal is lost: either the
+      // journal has a gap now, or an earlier start has left a note about one.
       String cause = copies.gap == null ? new IncompleteLogs().causeOrNull(directory) : copies.gap;
       if (seal == null && cause != null) {
         report(visitor, segment, cursor.endPosition(), true, IncompleteLogs.sentence(cause));
@@ -177,6 +185,8 @@ public final class LogInspector {
   private void checkEnd(
       SegmentInfo segment, @Nullable Seal seal, SegmentCursor cursor, Visitor visitor)
       throws IOException {
+    // An open segment has no recorded end. How far it was fsynced is noted in each of its entries
+    // and in a small file of the log, and either note may be behind.
     long durableOffset =
         seal == null
             ? Math.max(cursor.durableMark(), DurableMark.read(directory, segment))

@@ -15,13 +15,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The background work that all logs of a node share: the threads of their {@link
- * SegmentAllocator}s, the measurement of free space, and the allotment of retention and
- * preallocated space. Thread-safe.
+ * The background work that the write-ahead logs of all shards of a node share. It has the threads
+ * on which each log's {@link SegmentAllocator} prepares and deletes files, and it measures the
+ * disk's free space. Thread-safe.
+ *
+ * <p>It also divides two budgets among the logs. The <i>retention</i> is the bytes of old records
+ * that the logs may keep for replicas and watches that are behind ({@link LogRetention}). The space
+ * <i>ahead</i> is the disk space that the logs preallocate after their last records.
  *
  * <p>It ticks five times a second. A tick measures the free space, lets each log check for work,
- * and divides the retention anew: the bytes of old records that the logs may keep ({@link
- * LogRetention}).
+ * and divides the retention anew.
  */
 final class LogMaintenance implements AutoCloseable {
   static final String THREAD_PREFIX = "cairn-log-files-";
@@ -32,8 +35,11 @@ final class LogMaintenance implements AutoCloseable {
   private static final int THREADS = 3;
 
   /**
-   * A log's part of the retention: it keeps this many bytes before this end position, and
+   * A log's part of the retention, as the last tick has set it. The log keeps that many bytes, and
    * everything that it has written since.
+   *
+   * @param end where the log ended at that tick, or when it was added
+   * @param bytes how many bytes before that end the log may keep
    */
   private record Claim(SegmentList.End end, long bytes) {}
 
@@ -60,7 +66,10 @@ final class LogMaintenance implements AutoCloseable {
   /** Divides preallocated space and memory among the logs, by how much they write. */
   private final ShardQuotas shares = new ShardQuotas();
 
-  /** The space that all logs have preallocated, or are about to. */
+  /**
+   * The space that all logs have preallocated or are about to, without the small minimum that each
+   * log always gets.
+   */
   private final AtomicLong aheadBytes = new AtomicLong();
 
   /**
@@ -108,19 +117,27 @@ final class LogMaintenance implements AutoCloseable {
     }
   }
 
-  /** Returns the share of a new log. Its work is the bytes that it appends. */
+  /**
+   * Returns a new log's share of the memory for recent records and of the minimum preallocated
+   * space. The share grows with the bytes that the log has recently appended.
+   */
   ShardQuotas.Share join() {
     return shares.join();
   }
 
   /**
-   * Returns how much a log may preallocate. If there are other logs, that is a quarter of the space
-   * that they leave.
+   * Returns how many bytes a log may preallocate. A node's only log may use the whole limit.
+   * Otherwise a log gets a quarter of what the other logs leave: with a limit of 64 MiB, of which
+   * the others have taken 24 MiB, it gets 10 MiB.
+   *
+   * @param limitBytes the limit for all logs together
+   * @param ownBytes what this log itself has registered with {@link #addAhead}
    */
   long roomAhead(long limitBytes, long ownBytes) {
     return shares.count() == 1 ? limitBytes : (limitBytes - aheadBytes.get() + ownBytes) / 4;
   }
 
+  /** Registers a change of a log's preallocated space, which is negative if it gives space up. */
   void addAhead(long bytes) {
     aheadBytes.addAndGet(bytes);
   }
@@ -140,6 +157,10 @@ final class LogMaintenance implements AutoCloseable {
     }
   }
 
+  /**
+   * Tells the retention what each log has written since the last tick, lets it give up the oldest
+   * bytes, and then sets each log's new {@link Claim}.
+   */
   private void divideRetention() {
     synchronized (retention) {
       logs.replaceAll((log, claim) -> {

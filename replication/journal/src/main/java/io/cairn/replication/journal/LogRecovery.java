@@ -17,8 +17,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Recovers the log that an earlier process left, whether or not it was closed cleanly. Afterwards
- * every segment is sealed and on disk.
+ * Recovers the write-ahead log that an earlier process left, whether or not it was closed cleanly.
+ *
+ * <p>A log is a series of files, its <i>segments</i>, which its <i>manifest</i> lists. A segment is
+ * <i>sealed</i> once it is fsynced and the manifest records where it ends. After a crash the newest
+ * segment may still be <i>open</i>, and may end in a torn record. Recovery finds its last intact
+ * record and seals it there, so afterwards every segment is sealed and on disk.
  */
 record LogRecovery(Path directory, Disk disk) {
   private static final Logger LOG = LoggerFactory.getLogger(LogRecovery.class);
@@ -30,6 +34,10 @@ record LogRecovery(Path directory, Disk disk) {
   /**
    * Reads the manifest, or creates it for a new log, and recovers the newest segment. A log that is
    * refused stays as it is.
+   *
+   * @param incomplete names the logs whose newest records may have been only in a lost part of the
+   *     node's shared journal. Such a log is refused if it has an open segment, because sealing
+   *     that segment could drop acknowledged writes.
    */
   Manifest recover(IncompleteLogs incomplete) throws IOException {
     Manifest manifest = ManifestFile.readOrNull(directory);
@@ -178,11 +186,15 @@ record LogRecovery(Path directory, Disk disk) {
   private Seal findEnd(SegmentInfo segment) throws IOException {
     Path path = Segment.directory(directory, segment);
     Path file = Segment.cycleFile(path);
+    // The log notes in a small file up to which offset it has fsynced. After a power cut the note
+    // may be too low, but never too high. It is 0 if nothing is known.
     long marked = DurableMark.read(directory, segment);
     try (FileWindow window = FileWindow.open(file);
         FileChannel channel = DurableFiles.open(file, StandardOpenOption.WRITE)) {
       SegmentCursor cursor = new SegmentCursor(window, segment, window.fileBytes());
       if (marked > 0) {
+        // The note says how far the records must reach, so the cursor need not search far into the
+        // zeros after the last record for other evidence.
         cursor.searchBriefly();
       }
       int records = 0;
@@ -192,6 +204,8 @@ record LogRecovery(Path directory, Disk disk) {
           writeBack(channel, file, window, cursor.recordPosition(), record);
         }
       }
+      // Each entry also notes how far the log was fsynced when it was appended. If the records end
+      // before either note, this is damage and not a torn tail.
       long durable = Math.max(cursor.durableMark(), marked);
       if (durable > cursor.nextOffset()) {
         throw new LogCorruptedException(

@@ -16,14 +16,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares a closed log with its store, and drops damaged records whose operations the store
- * already has. A repair takes effect with one write of the manifest, so after a crash it is simply
- * repeated.
+ * Compares a shard's closed write-ahead log with its store, and drops damaged records whose
+ * operations the store already has. The node uses it before it opens a shard.
  *
- * <p>The node uses it before it opens a shard. The <i>stored offset</i> is the end of the
- * operations that the store has in its files. Damage splits a segment into <i>chains</i> of intact
- * records. A repair keeps the adjoining chains after the last damage below the stored offset, and
- * copies those of damaged segments into new ones.
+ * <p>The <i>stored offset</i> is the end of the operations that the store has in its files. Damage
+ * splits a segment, one of the log's files, into <i>chains</i> of intact records. A repair keeps
+ * the adjoining chains after the last damage below the stored offset, and copies those of damaged
+ * segments into new ones.
+ *
+ * <p>For example, a log has the offsets [0, 90), of which [40, 50) are damaged. If the stored
+ * offset is 60, the log is made to begin at 50, and nothing is lost. If it is 30, the log would
+ * have to end at 40, which is done only if the caller accepts the loss.
+ *
+ * <p>A repair takes effect with one write of the manifest, the list of the log's segments. So after
+ * a crash it is simply repeated.
  */
 public final class LogRepair {
   /**
@@ -31,7 +37,9 @@ public final class LogRepair {
    *
    * @param start the start that the log gets if it begins with this chain, after a gap
    * @param position where the chain begins in the file
-   * @param isSound true if it is a whole sealed segment whose file can stay
+   * @param end the offset, file position and CRC with which the chain ends
+   * @param isSound true if the chain is a whole undamaged segment, up to the end that the manifest
+   *     records for it (its <i>seal</i>), so that its file can stay
    */
   private record Chain(
       SegmentInfo segment, LogStart start, long position, Seal end, boolean isSound) {}
@@ -80,6 +88,8 @@ public final class LogRepair {
     long end = manifest.start().offset();
     if (last != null) {
       Seal seal = last.sealOrNull();
+      // A segment without a seal was open at a crash. It reaches at least the offset that the log
+      // has noted as fsynced. If that is not enough, its records are read to find the end.
       end =
           seal != null
               ? seal.endOffset()
@@ -135,8 +145,11 @@ public final class LogRepair {
       old = Manifest.empty();
     }
     LogStart start = old.start();
+    // The repaired log is built in kept, and reaches from start to end.
     long end = start.offset();
+    // A log that ends before this offset lacks records that were on disk or are in the store.
     long requiredEnd = storedOffset;
+    // The epoch of the last stored operation, in case the log must begin anew after it.
     long epoch = Math.max(1, start.previousEpoch());
     List<Chain> kept = new ArrayList<>();
     for (SegmentInfo segment : old.segments()) {
@@ -144,11 +157,13 @@ public final class LogRepair {
       requiredEnd = Math.max(requiredEnd, survey.durableOffset);
       epoch = segment.baseOffset() < storedOffset ? segment.epoch() : epoch;
       for (Chain chain : survey.chains) {
+        // The store has all offsets of the gap before this chain, so the log can begin here.
         if (end < chain.start.offset() && chain.start.offset() <= storedOffset) {
           kept.clear();
           start = chain.start;
           end = start.offset();
         }
+        // A chain after any other gap does not adjoin the kept ones, and is dropped.
         if (chain.start.offset() == end && chain.end.endOffset() > end) {
           kept.add(chain);
           end = chain.end.endOffset();
@@ -157,9 +172,11 @@ public final class LogRepair {
     }
     boolean isSound =
         kept.size() == old.segments().size() && kept.stream().allMatch(Chain::isSound);
+    // No repair helps a log that begins after its store ends.
     if (start.offset() > storedOffset || (!acceptsLoss && (isSound || end < requiredEnd))) {
       return null;
     }
+    // The store is ahead of all kept records, so an empty log begins where the store ends.
     if (end < storedOffset) {
       kept.clear();
       start = new LogStart(storedOffset, 0, epoch);
@@ -195,6 +212,8 @@ public final class LogRepair {
                 && window.fileBytes() >= endPosition;
         chains.add(new Chain(segment, start, position, end, isSound));
       }
+      // The log's notes of how far it was fsynced are not trusted if an unreadable page follows the
+      // last record, or if the node's journal has lost records of this log.
       if (window.badEnd() <= endPosition && incomplete.causeOrNull(directory) == null) {
         durable = Math.max(first.durableMark(), DurableMark.read(directory, segment));
       }

@@ -6,9 +6,14 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Divides a node's retention among its logs, so that they keep the newest bytes, whichever log has
- * them. A replica or a watch that was away then finds all that it has missed, as long as the node
- * as a whole has written less than the retention. Not thread-safe.
+ * Divides a node's <i>retention</i>, the bytes of old log records that it may keep, among the logs
+ * of its shards. The logs keep the newest bytes, whichever log has them. A replica or a watch that
+ * was away then finds all that it has missed, as long as the node as a whole has written less than
+ * the retention. Not thread-safe.
+ *
+ * <p>To know which bytes are the oldest, it counts each log's writes in <i>slices</i>. A slice ends
+ * when all logs together have written 1/64 of the retention. The oldest slice is given up once the
+ * newer ones fill the retention without it.
  *
  * @param <L> identifies a log
  */
@@ -22,11 +27,19 @@ final class LogRetention<L> {
   /** The bytes that each log wrote in each slice of time, oldest first. Never empty. */
   private final Deque<Map<L, Long>> slices = new ArrayDeque<>();
 
+  /** Each log's bytes in all {@link #slices} together. */
   private final Map<L, Long> kept = new HashMap<>();
 
-  /** The bytes that each log had when it was opened. Their age is unknown, so they go first. */
+  /**
+   * The bytes that each log had when it was opened. Their age is unknown, so they are the first to
+   * be given up. Every open log has an entry, so the size of this map is the number of logs.
+   */
   private final Map<L, Long> inherited = new HashMap<>();
 
+  /**
+   * The fraction of its {@link #inherited} bytes that each log still keeps. It falls from 1 to 0 as
+   * new writes fill the retention.
+   */
   private double inheritedShare = 1;
 
   LogRetention(long totalBytes) {

@@ -18,12 +18,17 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads as much as possible of a stopped node's log, in which any file may be damaged or missing.
- * That includes the records after the damage, and those that only the journal has. It changes no
- * file.
+ * Reads as much as possible of a stopped node's write-ahead log, in which any file may be damaged
+ * or missing. That includes the records after the damage, and those that exist only as copies in
+ * the node's shared journal. It changes no file.
  *
- * <p>{@link #survey} finds the readable {@link Stretch}es and the damage. A salvage can then
- * compare the logs of several replicas, and {@link #read} the records that it wants.
+ * <p>{@link #survey} finds the readable {@link Stretch}es and the damage. A salvage, which rescues
+ * the keys from the data directories of stopped nodes, can then compare the logs of several
+ * replicas, and {@link #read} the records that it wants.
+ *
+ * <p>A log is a series of files, its <i>segments</i>, which its <i>manifest</i> lists. The manifest
+ * records the end (<i>seal</i>) of each segment, except for the one that was open at a crash. Only
+ * that open segment has copies in the journal, which are laid over its file as <i>patches</i>.
  */
 public final class LogSalvager {
   private static final Pattern SEGMENT =
@@ -38,6 +43,11 @@ public final class LogSalvager {
   private final Path directory;
   private final Path journal;
   private final List<Chain> chains = new ArrayList<>();
+
+  /**
+   * The offset at which each epoch ends in this log, by epoch. It includes the epoch before the
+   * log's first record, which is 0 if there is none or it is unknown.
+   */
   private final NavigableMap<Long, Long> epochEnds = new TreeMap<>();
   private final List<String> findings = new ArrayList<>();
   private boolean isEndKnown = true;
@@ -82,8 +92,12 @@ public final class LogSalvager {
   }
 
   /**
-   * Reconstructs the list of segments from their directories, for a log without a manifest. Returns
-   * the newest segment, and those that lead to it. Others are leftovers of a truncation.
+   * Reconstructs the list of segments from their directories, for a log without a manifest. A
+   * directory's name has the segment's number, its epoch and its first offset.
+   *
+   * <p>It begins with the newest segment that has a readable record, and goes backwards. An older
+   * segment is taken only if its records lead to the CRC that the next segment names as its
+   * predecessor. The others are leftovers of a truncation.
    */
   private List<SegmentInfo> guessSegments() throws IOException {
     NavigableMap<Long, Matcher> names = new TreeMap<>();
@@ -127,7 +141,10 @@ public final class LogSalvager {
     Seal seal = segment.sealOrNull();
     JournalReader.Patches copies = new JournalReader.Patches(journal, segment);
     List<FileWindow.Patch> patches = copies.list;
+    // The file position of the last entry that the journal has a copy of.
     long lastCopy = patches.stream().mapToLong(FileWindow.Patch::position).max().orElse(-1);
+    // The offset that the segment is known to have reached. For an open segment, that is how far
+    // the log has noted its fsyncs, in a small file and in each entry.
     long end = seal == null ? DurableMark.read(directory, segment) : seal.endOffset();
     try (FileWindow window = FileWindow.openRemains(Segment.file(directory, segment), patches)) {
       SegmentCursor at = new SegmentCursor(window, segment, limit(segment, window, patches));
@@ -135,6 +152,8 @@ public final class LogSalvager {
       while (true) {
         surveyChain(segment, at);
         end = Math.max(end, seal == null ? Math.max(at.durableMark(), at.nextOffset()) : 0);
+        // A chain that stops before that offset, or before an entry that the journal has, ends at
+        // damage. Otherwise it ends at the true end of the segment, or at a torn tail.
         isDamaged = at.nextOffset() < end || at.endPosition() <= lastCopy;
         SegmentCursor next = at.afterGapOrNull();
         if (isDamaged) {
@@ -147,6 +166,8 @@ public final class LogSalvager {
         at = next;
       }
       if (seal == null) {
+        // A lost part of the journal may have had newer records: either the journal has a gap now,
+        // or an earlier start has left a note about one.
         String cause =
             copies.gap == null ? new IncompleteLogs().causeOrNull(directory) : copies.gap;
         if (cause != null) {
@@ -220,7 +241,11 @@ public final class LogSalvager {
     return epochStart;
   }
 
-  /** Returns an offset below which another replica's log has the same records as this one. */
+  /**
+   * Returns an offset below which another replica's log has the same records as this one. One
+   * leader writes all records of an epoch, so two logs that both have an epoch agree up to the
+   * smaller of their two ends of it. Returns 0 if they have no epoch in common.
+   */
   public long commonEndOffset(LogSalvager other) {
     return epochEnds.tailMap(0L, false).entrySet().stream()
         .mapToLong(end -> Math.min(end.getValue(), other.epochEnds.getOrDefault(end.getKey(), 0L)))

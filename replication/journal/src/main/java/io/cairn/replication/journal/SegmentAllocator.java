@@ -13,19 +13,30 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Does one log's background work, so that appends rarely wait for the file system: it preallocates
- * segment files, prepares the next segment and deletes old ones. {@link SegmentWriter} tells it how
- * the log grows, and takes the prepared segment when it needs a new one.
+ * Does the background work of one write-ahead log, so that appends rarely wait for the file system.
+ * A log is a series of files, its <i>segments</i>, and appends go to the <i>active</i> one. This
+ * class preallocates space in the active segment, creates the next (<i>prepared</i>) segment in
+ * advance, and deletes old ones. {@link SegmentWriter} tells it how the log grows, and takes the
+ * prepared segment when it needs a new one.
  *
  * <p>The work runs in short <i>turns</i> on the shared threads of {@link LogMaintenance}, one turn
- * at a time. A turn runs the queued tasks, and then preallocates space <i>ahead</i> of the last
- * record. It <i>fills</i> the nearest part of that space with zeros, and only allocates the rest
- * ({@link PreallocationPolicy}).
+ * at a time. A turn is requested when the log has used half of its preallocated space or of its
+ * zeros, when a task is queued, or by the periodic {@link #onTick}. A turn runs the queued tasks,
+ * and then preallocates space <i>ahead</i> of the last record.
+ *
+ * <p>It <i>fills</i> the nearest part of that space with zeros, and only <i>allocates</i> the rest.
+ * An fsync of filled space need not update the file's metadata, but the disk writes every byte
+ * twice, so {@link PreallocationPolicy} decides how much is filled. A segment's {@code filledEnd}
+ * is the end of its zeros, and its {@code ownedEnd} the end of all space that it has on the disk.
  */
 final class SegmentAllocator implements AutoCloseable {
   /** A tick preallocates more space once the log has grown by this many bytes. */
   private static final long TOP_UP_BYTES = 64 << 10;
 
+  /**
+   * The least that a log preallocates, unless its share of {@link #MIN_AHEAD_OF_ALL_BYTES} is
+   * smaller. With less free space than this, no segment is prepared in advance.
+   */
   private static final long MIN_AHEAD_BYTES = 1 << 20;
 
   /**
@@ -53,6 +64,10 @@ final class SegmentAllocator implements AutoCloseable {
   private final Disk disk;
   private final LogMaintenance maintenance;
   private final LogDiskSpace diskSpace;
+
+  /**
+   * This log's fraction of the budgets that all logs share. It grows with the log's recent writes.
+   */
   private final ShardQuotas.Share share;
   private final RecentRecords recent;
   private final LogFailure failure;
@@ -63,8 +78,8 @@ final class SegmentAllocator implements AutoCloseable {
   private final AtomicBoolean isQueued = new AtomicBoolean();
 
   /**
-   * This log's part of the space that the node's logs preallocate, beyond the minimum for two
-   * segments.
+   * What this log has taken of the node's budget for preallocated space. The minimum that the
+   * active and the prepared segment always get is not counted.
    */
   private final AtomicLong claimedBytes = new AtomicLong();
 
@@ -80,12 +95,18 @@ final class SegmentAllocator implements AutoCloseable {
   /** True if the last turn has left work for later. */
   private volatile boolean isUnfinished;
 
-  /** True if more than the start of an epoch was appended since the log was opened or rested. */
+  /**
+   * True if a record with data was appended since the log was opened, or since its last {@link
+   * #rest}. The record that only begins an epoch does not count.
+   */
   private volatile boolean hasWrites;
 
   private volatile boolean closing;
 
-  /** True if no segment is open and none is prepared, until the next one is needed. */
+  /**
+   * True from {@link #rest} until the log needs a segment again. Meanwhile no segment is active,
+   * and none is prepared.
+   */
   private volatile boolean resting;
 
   /** True if the last attempt to preallocate failed although the disk had free space. */
@@ -113,7 +134,7 @@ final class SegmentAllocator implements AutoCloseable {
    */
   private volatile long appendedBytes;
 
-  /** {@link #appendedBytes} when the epoch began. */
+  /** {@link #appendedBytes} when the current epoch, the term of office of a leader, began. */
   private volatile long earlierEpochsBytes;
 
   SegmentAllocator(
@@ -213,14 +234,18 @@ final class SegmentAllocator implements AutoCloseable {
   }
 
   /**
-   * Starts a new epoch with little preallocated space. The epoch's first fsyncs would have to write
-   * all of it, while every client waits. No segment is active. Called on the log thread.
+   * Starts a new epoch with little preallocated space, which then grows with the epoch's writes.
+   * Otherwise the epoch's first fsyncs would have to write all the zeros, while every client waits.
+   * No segment is active. Called on the log thread.
    */
   void onNewEpoch() {
     earlierEpochsBytes = appendedBytes;
   }
 
-  /** Deletes the prepared segment. No segment is active. Called on the log thread. */
+  /**
+   * Deletes the prepared segment and stops preallocating, because the log has become idle. No
+   * segment is active. Called on the log thread.
+   */
   void rest() {
     resting = true;
     hasWrites = false;
@@ -340,6 +365,10 @@ final class SegmentAllocator implements AutoCloseable {
     }
   }
 
+  /**
+   * Preallocates {@link #aheadBytes} after the last record: first the zeros, then the rest. What
+   * does not fit into the active segment goes into the prepared one.
+   */
   private void fillAhead() throws IOException {
     ActiveSegment segment = active;
     if (segment == null) {
@@ -348,6 +377,8 @@ final class SegmentAllocator implements AutoCloseable {
     }
     long ahead = aheadBytes(segment);
     long filled = filledBytes() - segment.position();
+    // Claims what the log wants or already has, whichever is more, less the minimum of both
+    // segments. OWN_BYTES is the room for Chronicle Queue's header and index pages.
     claim(Math.max(0, Math.max(ahead, filled) - 2 * (leastAheadBytes() + ActiveSegment.OWN_BYTES)));
     long wantedEnd = segment.position() + ahead;
     long zerosAhead =
@@ -373,6 +404,11 @@ final class SegmentAllocator implements AutoCloseable {
   /**
    * Prepares the next segment even while the active one is far from full. A new epoch needs a new
    * segment, on the leader and then on its followers, and until then nobody can write.
+   *
+   * @param wantedEnd how far the next segment is to be allocated; not positive if all space ahead
+   *     fits into the active segment
+   * @param zerosEnd how far it is to be filled with zeros, in the same way. It always gets at least
+   *     {@link #leastAheadBytes} of them.
    */
   private void fillNext(long wantedEnd, long zerosEnd) throws IOException {
     prepareNext();
@@ -404,9 +440,10 @@ final class SegmentAllocator implements AutoCloseable {
   }
 
   /**
-   * Returns how many bytes to preallocate after the last record; fewer early in an epoch. While
-   * puts are refused it is the minimum, because otherwise deletes would take more space than they
-   * free.
+   * Returns how many bytes to preallocate after the last record: as many as the log has appended in
+   * this epoch, within its part of the node's budget, and no fewer than the minimum. While the disk
+   * is so full that puts are refused it is the minimum, because otherwise deletes would take more
+   * space than they free.
    */
   private long aheadBytes(ActiveSegment segment) {
     long inEpoch = appendedBytes - earlierEpochsBytes + segment.position();
@@ -443,7 +480,10 @@ final class SegmentAllocator implements AutoCloseable {
     return hasRoom && !closing;
   }
 
-  /** The free space that preallocation needs. */
+  /**
+   * The free space that preallocation needs: one step, on top of the part of the disk's reserve
+   * that is kept for records that are accepted but not yet appended.
+   */
   private long bytesToFill() {
     return diskSpace.acceptedBytes() + STEP_BYTES;
   }

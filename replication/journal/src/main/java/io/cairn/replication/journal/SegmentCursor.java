@@ -7,7 +7,13 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the unbroken chain of records in a segment's file, and ignores everything else in it.
+ * Reads the unbroken chain of records in a segment's file, and ignores everything else in it. A
+ * segment is one file of a write-ahead log.
+ *
+ * <p>Each record lies in an <i>entry</i>, which has four fields: Chronicle Queue's header word with
+ * the entry's length, a <i>durable mark</i>, a checksum of that mark, and the record. The durable
+ * mark is the offset up to which the log had been fsynced when the record was appended. Between the
+ * records lie metadata entries of Chronicle Queue, such as index pages.
  *
  * <p>Chronicle Queue's own structure need not be intact. If it leads to no record, the cursor
  * searches the file for the next one, so a lost index page costs no record. A record counts only if
@@ -15,7 +21,9 @@ import org.jspecify.annotations.Nullable;
  * the record before it.
  *
  * <p>Where the chain ends, the cursor reports what it has found after that point. The caller
- * compares the {@link #durableMark} with the chain's end to tell a torn tail from corruption; see
+ * compares the {@link #durableMark} with the chain's end to tell a torn tail from corruption. For
+ * example, if the chain ends at offset 40 and a later entry has the mark 50, records that were on
+ * disk are damaged. If no mark is above 40, the rest may never have been fsynced. See
  * docs/internals/log-format.md.
  */
 final class SegmentCursor {
@@ -91,9 +99,10 @@ final class SegmentCursor {
   }
 
   /**
-   * Ends each search much sooner. That misses no record of the chain, only the durable marks after
-   * a long stretch of zeros. So the caller must know from elsewhere how far the segment was
-   * fsynced.
+   * Ends each search after {@link #FEW_ZEROS} zeros in a row, which is much faster. The cursor
+   * still finds every record of the chain. But it misses the entries that follow a longer stretch
+   * of zeros, and their durable marks. So the caller must know from elsewhere how far the segment
+   * was fsynced.
    */
   void searchBriefly() {
     maxSearchedZeros = FEW_ZEROS;
@@ -277,7 +286,8 @@ final class SegmentCursor {
   }
 
   /**
-   * True if the entry's check matches. It is salted, so bytes within a user's value do not pass.
+   * True if the checksum of the entry's durable mark matches. It includes a random number of the
+   * segment, the <i>salt</i>, so a user's value that looks like an entry does not pass.
    */
   private boolean hasValidMark(long at, LogRecord record) throws IOException {
     int check = window.intAt(at + Entry.HEADER_WORD_BYTES + Long.BYTES);

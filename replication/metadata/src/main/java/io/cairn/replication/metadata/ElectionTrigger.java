@@ -21,14 +21,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts Raft elections without waiting for a timeout (TimeoutNow; Ongaro, Consensus: Bridging
- * Theory and Practice, 3.10). A leader with a bad disk or link asks a follower to campaign, which
- * needs neither the leader's disk nor a lock of Ratis. It never simply steps down, because no other
- * member may be able to lead.
+ * Starts elections in the Raft group of the cluster metadata without waiting for a timeout
+ * (TimeoutNow; Ongaro, Consensus: Bridging Theory and Practice, 3.10). {@link RatisMember} calls
+ * it.
  *
- * <p>{@link RatisMember} calls it. The Raft leader is normally the cluster's <i>controller</i>. A
- * member <i>stands aside</i> while its disk or its links are bad: it then does not campaign, and
- * tries to hand the leadership over.
+ * <p>The Raft leader is normally the cluster's <i>controller</i>, which decides about failures and
+ * the shards' leaders. A member <i>stands aside</i> while its disk or its links are bad: it then
+ * does not campaign, and tries to hand the leadership over. To do so, it asks a follower to
+ * campaign, which needs neither the leader's disk nor a lock of Ratis. It never simply steps down,
+ * because no other member may be able to lead.
+ *
+ * <p>An election that a timeout starts has a <i>pre-vote</i>, in which the candidate finds out
+ * whether it could win before it raises the term. An election on request has none.
  */
 final class ElectionTrigger {
   private static final Logger LOG = LoggerFactory.getLogger(ElectionTrigger.class);
@@ -41,8 +45,9 @@ final class ElectionTrigger {
   private final AtomicBoolean asking = new AtomicBoolean();
 
   /**
-   * The term in which this member acts as the controller, even if it stands aside: it was the
-   * controller before, or no follower would take over.
+   * The Raft term in which this member acts as the controller even if it stands aside; -1 for none.
+   * That is so if it was the controller in this term before it stood aside, or if no follower would
+   * take over.
    */
   private volatile long controllerTerm = -1;
 
@@ -86,7 +91,10 @@ final class ElectionTrigger {
     }
   }
 
-  /** Returns the followers that answer, the longest log first; none unless they are a majority. */
+  /**
+   * Returns the followers that answer, the one with the longest log first. Returns none unless they
+   * are a majority of all members without this one.
+   */
   private List<RaftPeerId> successors() {
     List<ServerRpcProto> followers = info.getRoleInfoProto().getLeaderInfo().getFollowerInfoList();
     long[] matched = info.getFollowerMatchIndices();
@@ -139,10 +147,16 @@ final class ElectionTrigger {
   }
 
   /**
-   * Ends this member's election timeout if a candidate with a shorter log has not won. A candidate
-   * that was asked to campaign tries again and again without a pre-vote, and each attempt restarts
-   * the timeouts of the members that could win. {@link #campaign} would not do, because Ratis
-   * refuses it once the term is newer than the last entry.
+   * Starts an election with a pre-vote if this member knows no leader, and has recently been asked
+   * for its vote by a candidate with a shorter log.
+   *
+   * <p>Such a candidate may be unable to win. If it was asked to campaign, it still tries again and
+   * again without a pre-vote. Each attempt restarts the election timeouts of the members that could
+   * win, so the group may stay without a leader for long. This member therefore acts as if its
+   * timeout had expired. {@link #campaign} would not do, because Ratis refuses that request once
+   * the term is newer than the last entry.
+   *
+   * @param lastOfCandidate the term and index of the last entry in the candidate's log
    */
   void maybeOutbid(TermIndex lastOfCandidate) {
     TermIndex lastEntry = division.getRaftLog().getLastEntryTermIndex();
@@ -168,7 +182,10 @@ final class ElectionTrigger {
     }
   }
 
-  /** True if Ratis has ended its election, as it does for good when it cannot write its vote. */
+  /**
+   * True if this member is a candidate, but Ratis no longer runs an election thread for it. Ratis
+   * ends that thread for good when it cannot write its vote to the disk.
+   */
   boolean hasGivenUp() {
     if (!info.isCandidate()) {
       return false;
@@ -182,6 +199,11 @@ final class ElectionTrigger {
     }
   }
 
+  /**
+   * Returns a request to campaign at once.
+   *
+   * @param least the receiver refuses if its log ends before this term and index
+   */
   private StartLeaderElectionRequestProto request(RaftPeerId from, RaftPeerId to, TermIndex least) {
     RaftGroupIdProto.Builder group =
         RaftGroupIdProto.newBuilder().setId(division.getMemberId().getGroupId().toByteString());

@@ -10,7 +10,11 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 
 /**
- * The directory of a member. Ratis keeps a group's id only as the name of its folder.
+ * The directory in which a member of the metadata quorum keeps its Raft files.
+ *
+ * <p>Ratis keeps the files of a Raft group in a folder that is named after the group's id, and
+ * records that id nowhere else. Cairn derives the id from the cluster's name at first, and from the
+ * cluster's random id once it has one. Renaming the folder is thus enough to change the id.
  *
  * <pre>
  *   GROUP/current   the log; raft-meta with term and vote; raft-meta.conf with the members
@@ -18,7 +22,8 @@ import java.util.List;
  *   set-aside       the files that the latest repair has replaced; never read again
  * </pre>
  *
- * @param root also has the files of {@link RaftHardState}
+ * @param root the whole directory, which also has the files of {@link RaftHardState}
+ * @param group the folder GROUP in it
  */
 record MemberFolder(Path root, Path group) {
   private static final String ASIDE = "set-aside";
@@ -52,7 +57,10 @@ record MemberFolder(Path root, Path group) {
     }
   }
 
-  /** Takes over the data of another group, if that has any. */
+  /**
+   * Renames the folder of this member's earlier group id, if it exists, so that the member keeps
+   * its log and its vote under the new id.
+   */
   void takeOver(MemberFolder earlier) throws IOException {
     if (!equals(earlier) && Files.exists(earlier.group)) {
       DurableFiles.move(earlier.group, group);
@@ -69,7 +77,9 @@ record MemberFolder(Path root, Path group) {
   }
 
   /**
-   * Call it only if this member's other files, or a majority without it, have all agreed changes.
+   * Moves files or folders into {@code set-aside}, and deletes what was there before. Call it only
+   * if no committed change can be lost that way: either this member's other files have all of them,
+   * or a majority of the members without this one has.
    */
   void setAside(List<Path> paths) throws IOException {
     if (paths.isEmpty()) {

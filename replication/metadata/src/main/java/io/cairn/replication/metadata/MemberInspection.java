@@ -16,14 +16,20 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks all Raft files of a quorum member without changing them. Before each start of Ratis,
- * {@link RatisSupervisor} asks it whether the member may take part, and then lets it {@link
- * #prepare} the files.
+ * Checks all Raft files of a member of the metadata quorum, without changing them. Before each
+ * start of Ratis, {@link RatisSupervisor} asks it whether the member may take part, and then lets
+ * it {@link #prepare} the files.
  *
- * <p>The member is <i>whole</i> if the intact parts of its snapshots and log contain everything
- * that its {@link RaftHardState} says it has acknowledged. The rest can then be dropped, whether it
- * is torn or damaged. If the hard state is missing, as after an earlier release, no part of the log
- * may be dropped.
+ * <p>Raft is safe only if a member never forgets a vote or an entry that it has acknowledged.
+ * Ratis' own files cannot show that they are complete, so Cairn keeps a checksummed {@link
+ * RaftHardState} next to them. Its <i>mark</i>, in the file {@code promises}, has the member's
+ * newest term and the last index that it may have acknowledged. A second file has a copy of the
+ * Raft configuration, which is the list of members.
+ *
+ * <p>The member is <i>whole</i> if the intact parts of its snapshots and log reach the mark. The
+ * rest can then be dropped, whether it is torn or damaged. If the mark is missing or out of date,
+ * as after a release that did not write it, nobody knows what was acknowledged, and no part of the
+ * log may be dropped.
  */
 final class MemberInspection {
   private static final Pattern VOTE = Pattern.compile("(?m)^term=([0-9]{1,18})\r?\n");
@@ -73,10 +79,14 @@ final class MemberInspection {
       findings.add(markFile, "is missing, damaged or out of date");
       boolean isNew = members == null && logTerm == 0 && !Files.exists(folder.vote());
       boolean isAlone = members != null && members.getConfigurationEntry().getPeersCount() == 1;
+      // Without a mark, the log must have no damage and no gap. It must not be empty either, if
+      // Ratis has recorded a configuration.
       hasEntries =
           isLogIntact
               && log.entries().higherKey(lastIndex) == null
               && (lastIndex >= 0 || !Files.exists(folder.members()));
+      // Only Ratis' own file then knows the term of the last vote. A member that has never run, or
+      // is the only one, can do without it.
       hasTerm = votedTerm >= logTerm || isNew || isAlone;
     }
     if (!hasEntries) {
@@ -89,7 +99,10 @@ final class MemberInspection {
         new Mark(Math.max(Math.max(votedTerm, logTerm), mark == null ? 0 : mark.term()), lastIndex);
   }
 
-  /** Returns the term in Ratis' file, or -1. */
+  /**
+   * Returns the term in Ratis' file with the term and the vote, or -1. Reports the file as damaged
+   * if it has no vote, or an older term than the log and the snapshot have.
+   */
   private long readTerm(long logTerm) throws IOException {
     byte[] bytes = findings.readOrNull(folder.vote());
     String text = bytes == null ? "" : new String(bytes, StandardCharsets.ISO_8859_1);
@@ -101,7 +114,16 @@ final class MemberInspection {
     return term;
   }
 
-  /** Returns the configuration with which Ratis must start; the log may have later ones. */
+  /**
+   * Returns the configuration with which Ratis must start; the log may have later ones.
+   *
+   * <p>Two sources have checksums: the copy in the hard state, and the log's entries up to the
+   * snapshot. The newest of these is {@code best}. Ratis' own file has no checksum ({@code
+   * unchecked}), so it is used only in two cases. In the first, the log has the same entry, and
+   * {@code best} is not newer. In the second there is a snapshot, which may have replaced that
+   * entry, and either there is no other source, or the log lacks the entry and it {@link #follows}
+   * {@code best}.
+   */
   private @Nullable LogEntryProto readMembers(long snapshotIndex) throws IOException {
     Path copyFile = folder.root().resolve(RaftHardState.MEMBERS);
     byte[] copyBytes = findings.readOrNull(copyFile);
@@ -174,8 +196,11 @@ final class MemberInspection {
 
   /**
    * Prepares the files of a whole member for Ratis. The member is still whole after a crash at any
-   * step. The vote has no checksum, so it is replaced by a vote for this member, and no other
-   * candidate gets one in that term.
+   * step.
+   *
+   * <p>Ratis' record of the vote has no checksum, so it cannot be trusted. It is replaced by a vote
+   * for this member itself in the newest term. Whomever the member has really voted for, it then
+   * gives no further vote to another candidate in that term.
    */
   void prepare(int nodeId, RaftHardState hardState) throws IOException {
     DurableFiles.createDirectory(folder.log());

@@ -32,12 +32,13 @@ import org.apache.ratis.util.function.CheckedRunnable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The metadata that results from the quorum's log. It applies {@link MetadataChange}s in the log's
- * order by the rules in {@code replication/core}, which are deterministic. Ratis changes it from
- * one thread only.
+ * The state machine of the metadata quorum's Raft group: the cluster metadata that results from its
+ * log. It applies {@link MetadataChange}s in the log's order by the rules in {@code
+ * replication/core}, which are deterministic. Ratis changes it from one thread only.
  *
- * <p>It also uses the callbacks of Ratis to keep the {@link RaftHardState} up to date with the
- * term, the members, and the last index that is on disk.
+ * <p>It also uses the callbacks of Ratis to keep the {@link RaftHardState} up to date. That is
+ * Cairn's own checksummed record of the term, the members, and the last index that is on disk, by
+ * which a later start finds out whether Ratis' files have lost anything.
  */
 final class MetadataStateMachine extends BaseStateMachine {
 
@@ -63,14 +64,24 @@ final class MetadataStateMachine extends BaseStateMachine {
   private volatile @Nullable SingleFileSnapshotInfo latestSnapshot;
 
   /**
-   * True if the changes that release 0.1 has logged are judged by the current rules, not by its
-   * own; see {@link FirstRules#wereOverruled}.
+   * True if the changes that release 0.1 has logged are applied by the current rules. Normally
+   * {@link FirstRules} replays them by the rules of that release. But if release 0.2 took the log
+   * over, it applied them by its own rules, and all later changes build on that result.
    */
   private boolean firstRulesOverruled;
 
   /** The truncations that Ratis has made in memory, but not yet on disk. */
   private int queuedTruncations; // guarded by hardState
 
+  /**
+   * The highest index that may count as fsynced; {@link Long#MAX_VALUE} unless a truncation is
+   * recent.
+   *
+   * <p>For example, a follower has fsynced the entries up to 10, and a new leader replaces those
+   * from 8 on. Ratis may then still report 10 as fsynced, although the new entry 8 is not on disk.
+   * So {@link #truncate} lowers this limit to 7, and the first {@link #flush} after all truncations
+   * have reached the disk lifts it.
+   */
   private volatile long fsyncedLimit = Long.MAX_VALUE; // written under the lock of hardState
 
   MetadataStateMachine(Owner owner, RaftHardState hardState) {
@@ -196,7 +207,8 @@ final class MetadataStateMachine extends BaseStateMachine {
 
   /**
    * Ratis calls this before it fsyncs its log. It waits for the result after the fsync, and before
-   * it counts the entries as durable. That wait is the only hook between the two.
+   * it counts the entries as durable. That wait is the only hook between the two, so the returned
+   * future records the fsynced index in the hard state when Ratis calls its {@code get}.
    */
   @Override
   public CompletableFuture<Void> flush(long lastIndex) {
@@ -218,7 +230,8 @@ final class MetadataStateMachine extends BaseStateMachine {
   }
 
   /**
-   * Ratis calls this when it queues a truncation, and waits for the result once that is on disk.
+   * Ratis calls this when it queues a truncation, and waits for the result once that is on disk. So
+   * the call of the returned future's {@code get} shows that the truncation is no longer queued.
    */
   @Override
   public CompletableFuture<Void> truncate(long firstIndex) {
@@ -238,7 +251,10 @@ final class MetadataStateMachine extends BaseStateMachine {
     };
   }
 
-  /** Beyond this index, the entries that Ratis counts as fsynced may be truncated ones. */
+  /**
+   * Returns the highest index that this member may acknowledge as fsynced, whatever Ratis reports.
+   * Beyond it, Ratis' report may be about entries that have since been truncated.
+   */
   long fsyncedLimit() {
     return fsyncedLimit;
   }

@@ -15,8 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a {@link MemberMonitor} for each other member, on a thread that never waits for the disk.
- * Any thread may read the results, without blocking.
+ * Finds out which other members of the metadata quorum this node can reach. It runs a {@link
+ * MemberMonitor} for each of them, which probes that member's connections, on a thread that never
+ * waits for the disk. Any thread may read the results, without blocking.
  */
 final class QuorumMonitor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(QuorumMonitor.class);
@@ -26,7 +27,13 @@ final class QuorumMonitor implements AutoCloseable {
   private final Map<Peer, MemberMonitor> watches = new HashMap<>(); // guarded by this
   private final ScheduledExecutorService thread =
       Executors.newSingleThreadScheduledExecutor(RatisSupervisor.daemon("cairn-metadata-watch"));
+
+  /**
+   * The number of ticks in a row at which this node was in the list of members. A node that joins
+   * is not in that list until it has been added.
+   */
   private long ticksAsMember; // guarded by this
+
   private volatile boolean voting;
   private volatile boolean cutOff;
   private volatile Set<Integer> unreached = Set.of();
@@ -74,21 +81,26 @@ final class QuorumMonitor implements AutoCloseable {
     }
     unreached = Set.copyOf(silent);
     cutOff = !silent.isEmpty() && 2 * silent.size() >= members.size();
+    // Every member but this node has a watch, so the sizes differ if the list has this node.
     boolean isMember = watches.size() < members.size();
     ticksAsMember = isMember ? ticksAsMember + 1 : 0;
     voting = ticksAsMember > MemberMonitor.UNREACHED_TICKS;
   }
 
-  /** See {@link RatisMetadata#isVoting}. */
+  /**
+   * True once this node has run as a member for 3 s, which gives the other members time to notice
+   * it.
+   */
   boolean isVoting() {
     return voting;
   }
 
-  /** True if this member reaches too few others to be elected. */
+  /** True if at least half of all members do not answer, so that this one cannot be elected. */
   boolean isCutOff() {
     return cutOff;
   }
 
+  /** Returns the node ids of the members that have not answered for several seconds. */
   Set<Integer> unreached() {
     return unreached;
   }

@@ -20,11 +20,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps Ratis running on this node. Starts it, and starts it again when a full disk has free space
- * again, or when another member's address has changed. Each run is a {@link RatisMember}.
+ * Keeps Apache Ratis, which runs this node's member of the metadata quorum, running. It checks and
+ * repairs the member's files, and starts Ratis on them. It starts Ratis again when a full disk has
+ * free space again, when another member's address has changed, when the cluster gets its random id,
+ * when an election has failed for good, and after it has rewritten damaged files. Each start begins
+ * a new <i>run</i>, with its own {@link RatisMember} and state machine.
  *
- * <p>Its owner receives the events of all runs. {@code onStopped} reaches the owner only if the
- * member cannot run again by itself.
+ * <p>The <i>owner</i> is a listener that receives the events of all runs, such as new metadata or a
+ * new leader. {@code onStopped} reaches the owner only if the member cannot run again by itself.
  */
 final class RatisSupervisor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RatisSupervisor.class);
@@ -42,6 +45,11 @@ final class RatisSupervisor implements AutoCloseable {
   private final Predicate<@Nullable Throwable> stoppedByFullDisk;
   private final AtomicLong callIds;
   private final MetadataStateMachine.Owner owner;
+
+  /**
+   * Cairn's checksummed record of the member's term and of the last index that it may have
+   * acknowledged. A start compares Ratis' files with it.
+   */
   private final RaftHardState hardState;
   private final ClientId clientId = ClientId.randomId();
   private final ScheduledThreadPoolExecutor timer =
@@ -96,7 +104,10 @@ final class RatisSupervisor implements AutoCloseable {
     };
   }
 
-  /** See {@link RatisMetadata#whenDamaged}. */
+  /**
+   * Sets the listener that gets the findings if the files have lost a vote or an acknowledged
+   * change, so that the member does not start. Without a listener, such a start throws.
+   */
   void whenDamaged(Consumer<String> listener) {
     damageListener = listener;
   }
@@ -121,6 +132,10 @@ final class RatisSupervisor implements AutoCloseable {
     return standsAside;
   }
 
+  /**
+   * Sets whether this member <i>stands aside</i>, because its disk or its links are bad. It then
+   * does not campaign, and if it leads, it asks another member to take over.
+   */
   void standAside(boolean aside) {
     if (standsAside != aside) {
       standsAside = aside;
@@ -179,7 +194,9 @@ final class RatisSupervisor implements AutoCloseable {
   /** Repairs the files. Returns false, and leaves them as they are, if that is impossible. */
   private boolean prepare(MemberFolder folder) throws IOException {
     folder.checkUnused();
+    // The folder's name follows from the cluster's name at first, and later from its random id.
     folder.takeOver(MemberFolder.of(options));
+    // The files are "whole" if they still have all that this member has acknowledged.
     MemberInspection files = new MemberInspection(folder);
     if (!files.isWhole()) {
       files = new MemberInspection(folder); // a read may fail only once
@@ -237,7 +254,10 @@ final class RatisSupervisor implements AutoCloseable {
 
   // Starting again
 
-  /** See {@link RatisMetadata#check}. */
+  /**
+   * Reads all files of the running member, and returns a sentence for each damaged one. After
+   * damage it writes the files anew, and restarts the member. Blocks.
+   */
   List<String> check() throws IOException {
     MemberRun current = run;
     if (member == null || current == null || closing) {
@@ -261,7 +281,9 @@ final class RatisSupervisor implements AutoCloseable {
       stop();
       try { // memory has what the files have lost
         long lastIndex = current.machine.takeSnapshot();
-        if (leadsAlone) { // it has confirmed only what it has applied
+        // The only member of a quorum has acknowledged only the changes that it has applied, and
+        // the snapshot has those. So the next start need not demand any later entry of the log.
+        if (leadsAlone) {
           hardState.noteFsynced(lastIndex);
         }
         hardState.rewrite();
@@ -288,7 +310,10 @@ final class RatisSupervisor implements AutoCloseable {
     }
   }
 
-  /** See {@link RatisMetadata#useId}. */
+  /**
+   * Names the Raft group after the cluster's random id from now on, instead of after its name. A
+   * running member is restarted for that, and keeps its log and its vote.
+   */
   void useId(String randomId) {
     if (!randomId.equals(currentOptions.cluster())) {
       currentOptions = options.inCluster(randomId);

@@ -11,18 +11,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The storage of a {@code RunIndex}: the {@link Extent}s of all shards, in an append-only scratch
- * file. Each record points to its shard's previous record, so memory holds only one position per
- * shard. The log can also hold a copy of a small extent's changes, which saves a read from the
- * backup.
+ * Remembers for a restore where each shard's changes are in a backup. It is the storage of a {@code
+ * RunIndex}. A backup's files consist of compressed blocks, in which the changes of all shards are
+ * mixed. An {@link Extent} names consecutive blocks of one file that have changes of one shard.
  *
- * <p>The log's tail is buffered in memory, and grows there if the file cannot be written. One
- * thread appends; afterwards any may read.
+ * <p>The extents of all shards are appended to one temporary (<i>scratch</i>) file. Each record
+ * there points to its shard's previous record, so memory holds only one position per shard. If an
+ * extent has only a few changes, this log can hold a <i>copy</i> of them instead, which saves a
+ * read from the backup.
+ *
+ * <p>The log's tail is buffered in memory, and grows there if the file cannot be written. A
+ * position counts the bytes of the file, and then those of the tail. One thread appends; afterwards
+ * any may read.
  */
 final class ExtentLog implements AutoCloseable {
   private static final int TAIL_BYTES = 1 << 20;
 
-  /** Limits the scratch space for copies of changes. */
+  /** No more copies of changes are taken once the scratch file has this size. */
   private static final long COPY_BYTES = 256 << 20;
 
   /**
@@ -60,7 +65,15 @@ final class ExtentLog implements AutoCloseable {
     return !isUnwritable && fileBytes < COPY_BYTES;
   }
 
-  /** Adds an extent together with its encoded changes, which must fit into one block. */
+  /**
+   * Stores a copy of a shard's changes as one uncompressed block, and adds an extent that points to
+   * that block instead of into the backup.
+   *
+   * @param encoded the changes, which must fit into one block
+   * @param changes their number
+   * @param isOrdered true if each is a put whose key is above those of all earlier changes of the
+   *     shard
+   */
   void addCopy(int shard, byte[] encoded, int changes, boolean isOrdered) {
     int length = Integer.BYTES + encoded.length;
     ByteBuffer block = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);

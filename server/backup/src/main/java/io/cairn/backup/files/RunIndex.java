@@ -19,10 +19,15 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records where each shard's changes are in the parts of a run, so that a restore can read one
- * shard without the others. Each location is an {@link Extent}, a sequence of compressed blocks in
- * one part. An extent is <i>ordered</i> if it has only puts with rising keys, as the full copy at
- * the start of a run does, and then needs no sorting.
+ * Records where each shard's changes are in a backup, so that a restore can read one shard without
+ * the others. A <i>run</i> (a full backup and the changes after it) is stored in numbered files
+ * called <i>parts</i>, in which the changes of all shards are mixed. Each location is an
+ * {@link Extent}, a sequence of compressed blocks in one part. The index itself is kept in a
+ * scratch file, the {@code ExtentLog}.
+ *
+ * <p>An extent is <i>ordered</i> if it has only puts, each with a key above all keys that the
+ * shard's earlier changes concern. That is typical of the full copy at the start of a run. A
+ * restore can read the ordered extents as they are, and has to sort only the others.
  *
  * <p>The index is built while the parts are checked, so it also serves runs of earlier releases,
  * and shards that were split or merged during the run. One thread adds the parts; afterwards any
@@ -36,9 +41,10 @@ public final class RunIndex implements AutoCloseable {
   private static final int LARGE_EXTENT_BYTES = 1 << 20;
 
   /**
-   * The most consecutive extents that may end because the keys switch between ordered and
-   * unordered. Two suffice for a sorted run, where a shard's other changes come before or after its
-   * full copy. More would cause many short reads.
+   * The limit of <i>turns</i> in a row. A turn ends an extent early because the shard's changes
+   * switch from ordered to unordered, or back, and so keeps the ordered ones out of the sort. Two
+   * suffice for a sorted run, where a shard's other changes come before or after its full copy.
+   * More would cause many short reads.
    */
   private static final int MAX_TURNS = 2;
 
@@ -90,13 +96,16 @@ public final class RunIndex implements AutoCloseable {
     final int number;
     final Range keys;
 
-    /** The number of extents in a row that have ended because the keys began or ceased to rise. */
+    /** The number of extents in a row that a turn has ended. See {@code MAX_TURNS}. */
     int turns;
 
     /** No change so far concerns a key above this one. Null after a range delete without an end. */
     private byte @Nullable [] highest = {};
 
-    // The growing extent. Its changes are kept in firstChanges only while it is small.
+    // The growing extent. It has this many of the shard's changes, which take this many bytes
+    // uncompressed. Its blocks lie between start and end in the part's file, and its first change
+    // begins skippedBytes into the first decompressed block. firstChanges holds the changes
+    // themselves, but only while the extent is small enough to be copied to the scratch file.
     private final List<StoredChange> firstChanges = new ArrayList<>();
     private int changes;
     private long bytes;
@@ -117,6 +126,8 @@ public final class RunIndex implements AutoCloseable {
         int positionInBlock,
         int blockEnd) {
       boolean isInOrder = raiseHighest(change) && change.kind() == Kind.PUT;
+      // An extent ends before a block without changes of this shard, when it is large, or at a
+      // turn.
       if (blockStart > end || end - start >= LARGE_EXTENT_BYTES) {
         endExtent(part);
         turns = 0;
@@ -139,7 +150,10 @@ public final class RunIndex implements AutoCloseable {
       }
     }
 
-    /** Returns true if the change reaches beyond all earlier ones. */
+    /**
+     * Updates {@code highest}. Returns true if the change concerns a key above all that the shard's
+     * earlier changes concern.
+     */
     private boolean raiseHighest(StoredChange change) {
       byte[] last = change.kind() == Kind.RANGE_DELETE ? change.value() : change.key();
       if (last.length == 0) {
@@ -180,7 +194,12 @@ public final class RunIndex implements AutoCloseable {
     return log.extents(shard);
   }
 
-  /** Reads the shard's selected changes in some of its extents, each as {@code view} returns it. */
+  /**
+   * Reads the shard's selected changes from these extents, and skips the other changes in their
+   * blocks.
+   *
+   * @param view is applied to each change before it is returned, and may replace the value of a put
+   */
   SortedChanges.Cursor cursor(int shard, List<Extent> extents, UnaryOperator<StoredChange> view) {
     Range keys = shards.get(shard).keys;
     Iterator<Extent> unread = extents.iterator();

@@ -33,7 +33,10 @@ public final class SortedChanges implements AutoCloseable {
   }
 
   /**
-   * @param merges how often its changes have been merged
+   * A layer in a file.
+   *
+   * @param merges its size class: 0 if it was written from memory alone, 1 if it was merged from
+   *     files of class 0, and so on
    */
   private record Layer(ScratchFile file, int merges) {}
 
@@ -102,8 +105,10 @@ public final class SortedChanges implements AutoCloseable {
   }
 
   /**
-   * Writes the newest layer to a file. Whenever {@link #mergedFiles} files have been merged equally
-   * often, they are merged into the new file too, which bounds the number of files.
+   * Moves the newest layer from memory to a file. If the last {@link #mergedFiles} files all have
+   * size class 0, they are merged into the new file too, which then has class 1. The same then
+   * applies to the files of class 1 before them, and so on, like the carry of a counter. That
+   * bounds the number of files.
    */
   private void spill() throws IOException, InterruptedException {
     int first = layers.size();
@@ -135,7 +140,10 @@ public final class SortedChanges implements AutoCloseable {
         });
   }
 
-  /** The place of a merge in one layer. */
+  /**
+   * A layer during a merge, with the key of its next change. Heads sort by that key, and among
+   * equal keys the newest layer comes first.
+   */
   private static final class Head implements Comparable<Head> {
     final Cursor cursor;
 
@@ -164,7 +172,12 @@ public final class SortedChanges implements AutoCloseable {
     }
   }
 
-  /** Passes on these layers and the newest as one layer. */
+  /**
+   * Merges the layer in memory, these files and {@code oldest} into one layer, and passes it to the
+   * sink. Of the puts and deletes of a key, only the newest is passed on, and not even that if a
+   * range delete of a newer layer covers the key. Range deletes are always passed on, because they
+   * still apply to any older layers outside this merge.
+   */
   private void merge(List<Layer> older, @Nullable Cursor oldest, RunReader.Sink sink)
       throws IOException, InterruptedException {
     PriorityQueue<Head> heads = new PriorityQueue<>();
@@ -175,7 +188,8 @@ public final class SortedChanges implements AutoCloseable {
     if (oldest != null) {
       new Head(oldest, older.size() + 1).advanceIn(heads);
     }
-    // By age: the farthest end of the layer's range deletes that have begun.
+    // For each layer, by its age: how far the range deletes reach that the merge has met in it so
+    // far. An empty end means no upper bound.
     NavigableMap<Integer, byte[]> ends = new TreeMap<>();
     byte[] lastKey = null;
     for (Head head = heads.poll(); head != null; head = heads.poll()) {
@@ -185,6 +199,8 @@ public final class SortedChanges implements AutoCloseable {
         sink.accept(change);
       } else if (!Arrays.equals(change.key(), lastKey)) {
         lastKey = change.key();
+        // Find the newest layer with a range delete that still covers this key. It hides the change
+        // only if it is newer (has a lower age) than the change's own layer.
         while (!ends.isEmpty() && !isBelow(lastKey, ends.firstEntry().getValue())) {
           ends.pollFirstEntry();
         }

@@ -12,14 +12,19 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A restore point (<i>cut</i>) in the form in which a backup stores it. It contains no data, but
- * selects those changes of its run whose versions are below its bounds.
+ * A restore point, called a <i>cut</i>, in the form in which a backup stores it. A cut contains no
+ * data. It belongs to a <i>run</i> (a full backup and the changes after it), and selects those of
+ * the run's changes whose versions are below its bounds. For example, if the bound of a key range
+ * is 500, a restore applies the changes of those keys up to version 499.
  *
  * @param timeMillis since 1970. No write that began later is in the cut.
- * @param bounds a version bound for each key range. The ranges cover every key.
- * @param number above that of each cut that the directory had before; 0 from a release that did not
- *     number its cuts
- * @param gaps the key ranges in which the cut is known to be incomplete
+ * @param origin the cluster from which the backup was taken
+ * @param bounds a version bound for each key range. Versions are offsets in a shard's log, so each
+ *     bound is an offset, with the shard and epoch that it belongs to. The ranges cover every key.
+ * @param number a sequence number, above that of each cut that the backup directory had before; 0
+ *     from a release that did not number its cuts
+ * @param gaps the key ranges in which the cut is known to be incomplete, for example because it was
+ *     salvaged from damaged disks
  */
 public record StoredCut(
     long timeMillis, BackupOrigin origin, Frontier bounds, long number, List<Gap> gaps) {
@@ -32,7 +37,10 @@ public record StoredCut(
     return KeySelection.of(gaps.stream().filter(gap -> gap.kind() == kind).map(Gap::keys).toList());
   }
 
-  /** True if the other cut has versions that this one has not reached. */
+  /**
+   * True if the other cut has later writes: for the first key of one of its ranges, its bound is
+   * higher than this cut's.
+   */
   public boolean isBefore(StoredCut other) {
     for (Frontier.Span span : other.bounds.spans()) {
       Bound mine = bounds.boundOrNull(span.keys().start());
@@ -54,7 +62,7 @@ public record StoredCut(
       out.writeLong(span.bound().epoch());
       out.writeLong(span.bound().offset());
     }
-    // The first release ends here, and ignores the rest.
+    // The cuts of the first release end here, and that release ignores the following fields.
     out.writeLong(number);
     out.writeInt(origin.storeIds().size());
     for (String storeId : origin.storeIds()) {

@@ -24,7 +24,8 @@ final class KeyCopy {
   private long hashSum;
 
   /**
-   * @param appliedOffset of the new store; above all versions
+   * @param appliedOffset the log offset that the new store records as applied. It must be above the
+   *     versions of all copied keys.
    */
   KeyCopy(long appliedOffset) {
     this.appliedOffset = appliedOffset;
@@ -35,8 +36,12 @@ final class KeyCopy {
   }
 
   /**
-   * @param mayReplace true if a key may have been copied from another store before
-   * @param onKey receives the number of keys that this call has copied
+   * Copies all keys of one store to the other.
+   *
+   * @param mayReplace true if a key may have been copied from another store before. The record in
+   *     {@code from} then replaces the earlier one, and its version is raised above the earlier
+   *     one's if necessary, so that the key's version does not fall.
+   * @param onKey receives the number of keys that this call has copied so far
    */
   void copy(KeyValueStore from, KeyValueStore to, boolean mayReplace, LongConsumer onKey) {
     try (StoreCursor cursor = from.scan(ScanRange.all());

@@ -28,12 +28,18 @@ import org.jspecify.annotations.Nullable;
  * store, and scans merge the two.
  */
 final class ReplayedStore {
-  /** The version of a key in {@link #changes} that the history deletes. */
+  /**
+   * The version that marks a tombstone in {@link #changes}. A key that the log deletes is stored
+   * there with this version, so that it hides the key in {@link #base}.
+   */
   private static final long DELETED = -1;
 
   private static final long BATCH_BYTES = 4 << 20;
 
+  /** The possibly damaged store; null if there is only the log. */
   private final @Nullable SalvageReader base;
+
+  /** The scratch store, which has the last put or delete of each key in the replayed log. */
   private final KeyValueStore changes;
 
   /** The ranges that the log deletes. They hide the keys of {@link #base}. */
@@ -42,10 +48,17 @@ final class ReplayedStore {
   /** The store's system entries after the replay, which include the open transactions. */
   private final Map<Key, Key> system = new TreeMap<>();
 
+  /**
+   * The latest known reading of the shard's own clock, by which its keys expire, with the
+   * wall-clock time of that moment.
+   */
   private @Nullable ClockMark clock;
 
   /**
+   * Replays the log.
+   *
    * @param base null to begin with no keys
+   * @param history the shard's log, pieced together from its replicas
    * @param changes an empty store
    */
   ReplayedStore(@Nullable SalvageReader base, ShardHistory history, KeyValueStore changes)
@@ -77,6 +90,7 @@ final class ReplayedStore {
         case IMPORT -> put(at, at.importedVersion(), batch);
         case DELETE -> batch.put(at.array(), key.position(), key.length(), 0, 0, DELETED, 0, 0);
         case DELETE_RANGE -> clear(at.array(), key, value, batch);
+        // Sets the shard's range to [key, value), and deletes all keys outside it.
         case KEEP_RANGE -> {
           if (key.length() > 0) {
             clear(at.array(), Key.EMPTY, key, batch);

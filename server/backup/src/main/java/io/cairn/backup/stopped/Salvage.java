@@ -30,7 +30,10 @@ import java.util.Set;
  */
 public final class Salvage {
 
-  /** Receives the keys and the progress. A change comes after the entry that it replaces. */
+  /**
+   * Receives the keys and the progress. The write of a transaction that commits comes after the
+   * entry that it replaces.
+   */
   public interface Sink {
     /**
      * @param expiresMillis since 1970; 0 for never
@@ -40,9 +43,10 @@ public final class Salvage {
     void delete(Range keys, long version) throws IOException;
 
     /**
-     * The keys of a replica follow.
+     * Reports that the keys of a replica follow.
      *
-     * @param keys an estimate of their number
+     * @param shardsLeft the number of shards that are read after this one
+     * @param keys an estimate of the replica's number of keys
      */
     void onReplica(int shard, int nodeId, int shardsLeft, long keys);
 
@@ -55,8 +59,8 @@ public final class Salvage {
    * @param missing the ranges that no replica has in full. Keys that were found there may be old.
    * @param inDoubt the keys whose transaction is left out, because its decision may be lost
    * @param behind the other ranges that may lack acknowledged writes
-   * @param mayLackMajority true if the members that were left out could have acknowledged writes on
-   *     their own, to any key
+   * @param mayLackMajority true if the members of the metadata quorum whose directories were not
+   *     given could have acknowledged writes on their own, to any key
    */
   public record Result(
       NodeIdentity identity,
@@ -84,13 +88,17 @@ public final class Salvage {
   /** The key ranges read so far, each with a bound above its versions. */
   private final List<Span> spans = new ArrayList<>();
 
+  /** The keys that no shard has supplied yet. Those that are left at the end count as missing. */
   private KeySelection unread = KeySelection.ALL;
+
+  // The gaps found so far. Result explains them.
   private KeySelection missing = KeySelection.of(List.of());
   private KeySelection behind = KeySelection.of(List.of());
 
   /**
-   * The highest end offset of a shard whose key range is unknown; -1 if there is none. Such a shard
-   * may have taken over keys from any shard whose log ends at or before this offset.
+   * The highest end offset of a shard whose key range is unknown; -1 if there is none. Offsets keep
+   * growing when keys move between shards. So such a shard may have taken over keys from any shard
+   * whose log ends at or before this offset, and the keys of those shards count as behind.
    */
   private long unknownOwnerOffset = -1;
 
@@ -126,6 +134,11 @@ public final class Salvage {
     }
   }
 
+  /**
+   * Copies those keys of one shard that no later owner has supplied, and records their gaps.
+   *
+   * @param history the shard's log, pieced together from its replicas
+   */
   private void read(ShardHistory history, Path scratch, int shardsLeft) throws IOException {
     KeySelection own = sources.keysOrNull(history);
     KeySelection keys = own == null ? unread : unread.and(own);
@@ -140,6 +153,7 @@ public final class Salvage {
                 + history.shard()
                 + " is unknown, so its keys and those next to them are reported as gaps. The"
                 + " directory of a node in cluster.members would know it.");
+        // Assume that the shard owned the range from its first stored key to its last.
         keys = keys.and(shard.storedKeys());
         unknownOwnerOffset = Math.max(unknownOwnerOffset, history.endOffset());
       }
@@ -148,12 +162,17 @@ public final class Salvage {
         return; // an earlier owner may have some of the keys
       }
       shard.copy(keys, parts, shardsLeft);
+      // In sync means that nothing suggests acknowledged writes after the end of this log. If the
+      // shard's open transactions are known too, none of its commit decisions can be missing.
       boolean isInSync = sources.isInSync(history) && history.endOffset() > unknownOwnerOffset;
       if (isInSync && shard.isCurrent()) {
         parts.onComplete(history.shard());
       }
       unread = unread.without(keys);
       missing = missing.or(shard.missing());
+      // Keys may lack acknowledged writes if they came from an outdated store, or if the whole
+      // shard is not in sync. Even in a shard that is in sync, they may if the metadata has since
+      // given them to another shard.
       behind =
           behind.or(shard.behind()).or(isInSync ? keys.and(sources.keysOfOthers(history)) : keys);
       keys.ranges().forEach(range -> spans.add(new Span(range, shard.bound())));

@@ -27,9 +27,17 @@ import org.jspecify.annotations.Nullable;
  * Finds the shards that a {@link Salvage} can read in the data directories of stopped nodes, which
  * keys each shard owned, and whether it may lack acknowledged writes. The logs take precedence over
  * the metadata, because a surviving node's metadata may be older than its logs, or missing.
+ *
+ * <p>A shard's <i>history</i> is its log, pieced together from the replicas that were found
+ * ({@code ShardHistory}). Its <i>agreed</i> metadata is its entry in the cluster metadata, which is
+ * used only if its epoch is at least that of the history's last record.
  */
 final class SalvageSources {
 
+  /**
+   * An epoch after all real ones, for asking about a shard's latest keys. It is only half of the
+   * largest long, because {@code ShardLineage} doubles it.
+   */
   private static final long NEWEST_EPOCH = Long.MAX_VALUE / 2;
 
   private final List<StoppedNode> nodes;
@@ -37,6 +45,7 @@ final class SalvageSources {
   /** The newest metadata that any of the nodes has. */
   private final ClusterMetadata metadata;
 
+  /** Tells from the metadata's splits and merges which keys a shard had in an epoch. */
   private final ShardLineage lineage;
 
   /**
@@ -45,6 +54,7 @@ final class SalvageSources {
    */
   private final Map<UUID, Integer> members = new HashMap<>();
 
+  /** The replicas that were found, by shard. */
   private final Map<Integer, List<SalvagedReplica>> replicas = new TreeMap<>();
 
   /**
@@ -99,8 +109,10 @@ final class SalvageSources {
   }
 
   /**
-   * Returns the shards in the order in which to read them. Of two shards that have owned a key, the
-   * later owner comes first, which is the one that has had its range since a higher offset.
+   * Returns the shards in the order in which to read them, without those that are known to be
+   * empty. Of two shards that have owned a key, the later owner must come first. So shards that
+   * were merged away come last. Otherwise the later owner is the one that got its range at the
+   * higher offset, because offsets keep growing through splits and merges.
    */
   List<ShardHistory> shards() {
     return replicas.values().stream()
@@ -115,6 +127,7 @@ final class SalvageSources {
         .toList();
   }
 
+  /** True if no replica has damage that may hide records at the end of its log. */
   private static boolean hasKnownEnds(ShardHistory shard) {
     return shard.replicas().stream().allMatch(replica -> replica.log().isEndKnown());
   }
@@ -125,7 +138,11 @@ final class SalvageSources {
     return agreed != null && agreed.epoch() >= shard.lastEpoch() ? agreed : null;
   }
 
-  /** Returns the keys that a shard had at its end; null if neither log nor metadata knows. */
+  /**
+   * Returns the keys that a shard owned at the end of its history; null if neither log nor metadata
+   * knows. The first record of each epoch names the shard's range, or names none if the shard has
+   * all keys. If that record is lost, the metadata is asked.
+   */
   @Nullable KeySelection keysOrNull(ShardHistory shard) {
     List<Range> keys = new ArrayList<>();
     LogRecord first = shard.epochStartOrNull();
@@ -140,11 +157,14 @@ final class SalvageSources {
     } else {
       return null;
     }
+    // Add the keys of neighbours that were merged into this shard in an epoch that its log has not
+    // reached. Their copy was committed in this shard before the merge was agreed, so a shard that
+    // is in sync has it.
     for (MergedShard gone : metadata.former().merged()) {
       if (gone.into() == shard.shard()
           && gone.sinceEpoch() > shard.lastEpoch()
           && isInSync(shard)) {
-        keys.add(gone.keys()); // their copy was committed before the merge was agreed
+        keys.add(gone.keys());
       }
     }
     return KeySelection.of(keys);
@@ -152,6 +172,10 @@ final class SalvageSources {
 
   /**
    * True if nothing suggests that the shard has acknowledged writes after the end of its history.
+   * That takes a replica whose log has an undamaged end, and reaches everything that is known to be
+   * committed. The agreed metadata must list that replica as in sync. Without agreed metadata, the
+   * logs of all replicas must have undamaged ends instead. A shard that was merged away is never in
+   * sync, because its keys live on in another shard.
    */
   boolean isInSync(ShardHistory shard) {
     ShardMetadata agreed = agreedOrNull(shard);
@@ -162,11 +186,16 @@ final class SalvageSources {
             .anyMatch(replica -> agreed == null ? hasKnownEnds(shard) : isMember(replica, agreed));
   }
 
+  /** True if the metadata lists the replica's node among the shard's in-sync replicas. */
   private static boolean isMember(SalvagedReplica replica, ShardMetadata agreed) {
     return agreed.memberOrNull(replica.nodeId()) != null;
   }
 
-  /** Returns the keys that other shards may have changed after the end of this one's history. */
+  /**
+   * Returns the keys that other shards may have changed after the end of this one's history: those
+   * that the metadata gives to other shards, for example after a split. Returns none if the
+   * metadata is older than the history.
+   */
   KeySelection keysOfOthers(ShardHistory shard) {
     return KeySelection.of(
         metadata.shards().values().stream()
@@ -194,8 +223,9 @@ final class SalvageSources {
   }
 
   /**
-   * True if the members that are not here may be a majority. They could then have elected leaders
-   * and acknowledged writes, of which no directory here has any trace.
+   * True if the members of the metadata quorum whose metadata is not here may be a majority. They
+   * could then have elected leaders and acknowledged writes, of which no directory here has any
+   * trace.
    */
   boolean mayLackMajority() {
     if (nodes.getFirst().identity().clusterName().isEmpty()) {

@@ -26,17 +26,23 @@ import org.jspecify.annotations.Nullable;
  * it, with the shard's <i>history</i> (the log, pieced together from all replicas) replayed on top:
  *
  * <ol>
- *   <li>a store that the history continues, or no store if the history has every operation;
- *   <li>the newest other store: the key is {@link #behind};
- *   <li>the other tables of a store that has lost the key's block: the key is {@link #missing}.
+ *   <li>A <i>current</i> source: a replica's store from which the history leads to its end without
+ *       a gap, or an empty store if the history has every operation from offset 0.
+ *   <li>The newest other store. The key may then lack acknowledged writes, and is reported as
+ *       {@link #behind}.
+ *   <li>If every source has lost writes of the key, whatever the best source can still read, such
+ *       as an older value in an undamaged table file. The key is reported as {@link #missing}.
  * </ol>
  */
 final class ShardSalvage implements Closeable {
   private static final KeySelection NONE = KeySelection.of(List.of());
 
   /**
-   * @param store null for the history alone
-   * @param lost the keys for which the store has lost writes
+   * A starting point on which the history is replayed.
+   *
+   * @param store null to replay the history alone
+   * @param lost the keys for which the store has lost writes through damage. For the history alone,
+   *     all keys unless it has every operation.
    * @param isCurrent true if the history leads from the store to its end without a gap
    */
   private record Source(
@@ -55,7 +61,10 @@ final class ShardSalvage implements Closeable {
   private final Salvage.Sink sink;
   private final Closer stores = Closer.create();
 
-  /** The best first. */
+  /**
+   * The best first: current sources before the others, and then by falling applied offset. It
+   * always includes the source without a store.
+   */
   private final List<Source> sources = new ArrayList<>();
 
   private KeySelection missing = NONE;
@@ -74,8 +83,13 @@ final class ShardSalvage implements Closeable {
     endVersion = history.endOffset();
   }
 
-  /** Opens as many stores as these keys need. Call it first. */
+  /**
+   * Opens the replicas' stores, the newest first, until each of these keys is intact in a current
+   * one, or none is left. Call it first.
+   */
   void open(KeySelection keys) throws IOException {
+    // The history is readable from logStart to its end. It is whole if that is from offset 0, and
+    // no store turns out to be ahead of it.
     long logStart = history.unbrokenStartOffset(history.endOffset());
     boolean isLogWhole = logStart == 0 && history.endOffset() > 0;
     KeySelection needed = keys;
@@ -91,6 +105,7 @@ final class ShardSalvage implements Closeable {
         continue;
       }
       stores.register(store);
+      // A scan of the whole damaged store, which ignores the records, finds the lost ranges.
       KeySelection lost =
           store.isIntact()
               ? NONE
@@ -134,6 +149,8 @@ final class ShardSalvage implements Closeable {
     missing = unreadable;
     KeySelection left = keys;
     for (Source source : sources) {
+      // A source supplies the remaining keys that it has intact. The unreadable keys, which no
+      // source has intact, all go to the first source.
       KeySelection taken = left.without(source.lost.without(unreadable));
       if (!taken.isEmpty()) {
         replay(
@@ -160,6 +177,9 @@ final class ShardSalvage implements Closeable {
     missing = missing.or(store.scan(keys, copier));
   }
 
+  /**
+   * Replays the history over a source, in a temporary store, and lets the reader read the result.
+   */
   private void replay(Source source, Reader reader) throws IOException {
     Path folder = Files.createTempDirectory(scratch, "changes-");
     StoreOptions options = StoreOptions.defaults();
@@ -171,7 +191,10 @@ final class ShardSalvage implements Closeable {
     }
   }
 
-  /** True if the open transactions at the end of the history are known. */
+  /**
+   * True if the best source is current, so that the open transactions at the end of the history are
+   * known.
+   */
   boolean isCurrent() {
     return sources.getFirst().isCurrent;
   }

@@ -56,6 +56,7 @@ final class Batches<S> {
   /** The approximate cost of an entry besides its key and value. */
   private static final long ENTRY_BYTES = 100;
 
+  /** Sends a batch. The result is false if its only check, that of a restore's lease, failed. */
   private static final Rpc<TxnRequest, TxnResponse, Boolean> TXN =
       Rpc.TXN.returning(answer -> !answer.getNotMet());
 
@@ -63,8 +64,11 @@ final class Batches<S> {
    * How a group of entries is sent, and how often it has failed before.
    *
    * @param isAlone true to send each entry in a request of its own
-   * @param isFenced true if the writes carry a restore's lease, and apply only while it is held
-   * @param repetitions how often the entries were sent again as a new write
+   * @param isFenced true if the writes carry the lease that the cluster has granted to a restore.
+   *     The node applies them only while that lease is held, so a restore that has lost it writes
+   *     nothing.
+   * @param repetitions how often the entries were sent again as a new write, with a new write id,
+   *     after their call had failed for good
    * @param beganNanos the time of the first failure, if there were repetitions
    */
   private record Round(boolean isAlone, boolean isFenced, int repetitions, long beganNanos) {}
@@ -88,6 +92,7 @@ final class Batches<S> {
   private volatile int batchBytes = MAX_BYTES;
 
   /**
+   * @param shouldRepeat decides whether a batch whose call has failed for good is sent again
    * @param onEnd gets each entry once, with its failure, or with null if it is written
    */
   Batches(
@@ -154,6 +159,7 @@ final class Batches<S> {
     }
   }
 
+  /** Divides the entries of one shard into batches within the size limits, and sends those. */
   private void cutAndSend(List<S> ofShard, Round round, Limits limits) {
     int maxKeys = lower(MAX_KEYS, limits.getMaxKeysPerRequest());
     long maxBytes = lower(batchBytes, limits.getMaxMessageBytes() / 2);
@@ -304,12 +310,18 @@ final class Batches<S> {
     failures.execute(() -> sendAgainOrFail(slots, round, failedBatch));
   }
 
+  /**
+   * Handles a batch whose call has failed for good. If possible it is divided, and sent entry by
+   * entry. Otherwise {@code shouldRepeat} decides whether its entries fail, or are sent again as a
+   * new write.
+   */
   private void sendAgainOrFail(List<S> slots, Round round, FailedBatch failedBatch) {
     CairnException failure = failedBatch.failure();
     Failure reason = failure.reason();
     boolean isInvalidTxn = reason == Failure.INVALID_TRANSACTION && !failure.outcomeUnknown();
     if (slots.size() > 1 && mayDivide(failure)) {
-      if (isInvalidTxn) { // a node does not report all its limits
+      if (isInvalidTxn) {
+        // The batch may exceed a limit that the node does not report, so make later ones smaller.
         long bytes = slots.stream().map(entryOf).mapToLong(Batches::bytesOf).sum();
         batchBytes = (int) Math.min(batchBytes, bytes / 2);
       }
@@ -317,6 +329,9 @@ final class Batches<S> {
     } else if (isStopped || !shouldRepeat.test(failedBatch)) {
       onEnd.accept(slots, failure);
     } else if (isInvalidTxn || reason == Failure.LOCK_LOST) {
+      // LOCK_LOST means that the lease check failed, and the next round is fenced again. An invalid
+      // transaction that cannot be divided means that the node does not support leases, so the next
+      // round goes without one. Both reset the count of repetitions.
       send(slots, new Round(round.isAlone, !isInvalidTxn, 0, 0));
     } else {
       send(
@@ -326,7 +341,12 @@ final class Batches<S> {
     }
   }
 
-  /** A batch that may have been applied is never divided, because its parts would have new ids. */
+  /**
+   * True if sending the entries one by one may help: the batch has a bad entry, or a key that a
+   * cross-shard transaction has locked. A batch that may have been applied is never divided,
+   * because the single writes would have new write ids, and the node could not recognise them as
+   * retries.
+   */
   private boolean mayDivide(CairnException failure) {
     return !failure.outcomeUnknown()
         && client.cluster().mapOrNull() != null

@@ -12,6 +12,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Deletes the keys of a range. The leaders are asked in key order, each for its part of the range.
  * Usually one node leads all of it. Each shard is cleared at one point of its own log.
+ *
+ * <p>Each request is a {@code Call}, and only one is under way at a time. It takes one of the
+ * client's slots for outstanding calls ({@code enter}), and the call gives that slot back when it
+ * ends ({@code leave}). Only the first request can be refused for lack of a slot. The argument
+ * {@code false} of those methods chooses the usual slots, not those for reads from replicas.
  */
 final class Clear extends CompletableFuture<@Nullable Void> {
   private final ClientState client;
@@ -28,7 +33,7 @@ final class Clear extends CompletableFuture<@Nullable Void> {
   /**
    * Starts the call, or fails it if the client has too many under way.
    *
-   * @param mayWait as for {@link ClientState#enterOrRefuse}
+   * @param mayWait true if the thread may wait for a free slot
    */
   Clear start(KeyRange range, boolean mayWait) {
     KeyRange checked = range.forClear();
@@ -36,14 +41,17 @@ final class Clear extends CompletableFuture<@Nullable Void> {
     if (refusal == null) {
       clear(checked, false);
     } else {
-      client.leave(false);
+      client.leave(false); // a refused call is counted too
       completeExceptionally(CairnException.of(refusal, null));
     }
     return this;
   }
 
   /**
-   * @param anyDone true if other parts of the range are cleared already
+   * Asks the leader of the range's first key to clear as much of the range as it leads.
+   *
+   * @param anyDone true if other parts of the range are cleared already. A failure then has an
+   *     unknown outcome, because the clear as a whole is partly applied.
    */
   @SuppressWarnings("FutureReturnValueIgnored") // its callback handles both endings
   private void clear(KeyRange range, boolean anyDone) {

@@ -21,21 +21,35 @@ import org.jspecify.annotations.Nullable;
 final class KeyMutexes {
 
   /**
-   * The longest time that a thread waits for its turn, because the user's function may itself be
-   * waiting for that thread.
+   * The longest time that a thread waits for the turn before its own to end, once that turn has
+   * started. It then goes ahead anyway, because the user's function in that turn may itself be
+   * waiting for this thread.
    */
   private static final long LONGEST_TURN_MILLIS = 250;
 
+  /** By key, the newest turn. Each turn waits only for the one before it, so they form a queue. */
   private final Map<ByteString, Turn> lastInLine = new ConcurrentHashMap<>();
+
+  /**
+   * Counts the calls of {@link #take}. It is a logical clock, which tells whether a thread arrived
+   * before another thread's turn started.
+   */
   private final AtomicLong arrivals = new AtomicLong();
 
-  /** Waits for this thread's turn, but no longer than about {@code patience}. */
+  /**
+   * Waits for this thread's turn. The caller must close the turn.
+   *
+   * @param patience the longest wait for the preceding turn to start
+   */
   Turn take(byte[] key, Duration patience) {
     long arrival = arrivals.incrementAndGet();
     Turn turn = new Turn(ByteString.copyFrom(key));
     Turn before = lastInLine.put(turn.key, turn);
     try {
-      // A write that began before this call may have been overwritten before this call too.
+      // The preceding turn's value stands in for a read, so the key must have had that value at
+      // some time during this call. That is certain only if this thread arrived before that turn
+      // started. An earlier write may have been overwritten by another client before this call
+      // began.
       if (before != null && before.awaitEnd(patience) && arrival <= before.arrivalsAtStart) {
         turn.inherited = before.written;
       }
@@ -59,8 +73,14 @@ final class KeyMutexes {
     private final ByteString key;
     private final CountDownLatch started = new CountDownLatch(1);
     private final CountDownLatch ended = new CountDownLatch(1);
+
+    /** The count of {@code arrivals} when this turn started. */
     private long arrivalsAtStart;
+
+    /** The value and version that the preceding turn wrote; null if the key must be read. */
     private Transaction.@Nullable Found inherited;
+
+    /** The value and version that this turn wrote, for the next turn; null if unknown. */
     private Transaction.@Nullable Found written;
 
     private Turn(ByteString key) {

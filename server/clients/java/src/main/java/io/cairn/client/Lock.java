@@ -49,16 +49,25 @@ public final class Lock implements AutoCloseable {
 
   private final Duration ttl;
   private final long token;
+
+  /** The thread that acquired the lock. */
   private final Thread taker = Thread.currentThread();
 
   /**
-   * When the client's streak began. A streak is the time for which a client has held a lock back to
-   * back, and {@link Locks} limits it so that others get a turn.
+   * When this client's <i>streak</i> began: the time for which it has held the lock back to back,
+   * by taking it again right after each release. Waiters of an old release do not queue, and would
+   * starve. So after a long streak the client leaves the lock free for a moment ({@link Locks}).
    */
   private final long streakSinceNanos;
 
+  /** True if this holder adds to the streak of an earlier one in the same client. */
   private final boolean continuesStreak;
 
+  /**
+   * Ends the lock when its client is closed, in two steps. {@code stop} tells the holder that the
+   * lock is lost. {@code leave} later releases it, unless an elected leader's function is still
+   * running on another thread; the key is then left to expire.
+   */
   private final OpenResources.Resource resource =
       new OpenResources.Resource() {
         @Override
@@ -93,7 +102,7 @@ public final class Lock implements AutoCloseable {
 
   /**
    * @param sentNanos when the request that took the lock was sent
-   * @param streakNanos as from {@link Locks#streakNanos}
+   * @param streakNanos the length of the streak that this holder continues; 0 for none
    */
   Lock(
       ClientState state,
@@ -126,6 +135,7 @@ public final class Lock implements AutoCloseable {
   void begin() {
     state.openResources().add(resource);
     state.locks().onTaken(this);
+    // The first renewal is due a third of the time to live after the lock was requested.
     renewAt(heldUntilNanos - validityNanos() + ttl.toNanos() / 3);
     checkExpiry();
   }
@@ -232,6 +242,10 @@ public final class Lock implements AutoCloseable {
   }
 
   /**
+   * Schedules the next renewal, sooner if this one has failed. The lock is lost if the key no
+   * longer had this holder's value, or if the answer came after the lock had ceased to count as
+   * held.
+   *
    * @param written null if the renewal has failed
    */
   private void onRenewal(long sentNanos, @Nullable Written written) {
@@ -259,6 +273,10 @@ public final class Lock implements AutoCloseable {
     state.awaitIfMayBlock(CompletableFuture.allOf(release(), queueLeft), nanos);
   }
 
+  /**
+   * Releases the lock once, and reports the streak to {@link Locks}. A new streak begins only if
+   * somebody else may be waiting, which the answer to the delete tells.
+   */
   private CompletableFuture<?> release() {
     if (closed.compareAndSet(false, true)) {
       long heldNanos = state.timer().nanoTime() - streakSinceNanos;

@@ -16,12 +16,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * One thread's wait for a {@link Lock}. The lock goes to the caller that creates its key with a
  * conditional put. Waiters take turns by a {@link LockQueue}: the first sends its put as soon as
- * the lock is free, and the others only if it stays free. Until its turn, a waiter reads the lock
- * and the queue, and watches both for changes.
+ * the lock is free, the second if it is still free a second later, and so on. Until its turn, a
+ * waiter reads the lock and the queue, and watches both for changes.
  *
- * <p>A client that ignores the queue may take the lock again and again. A waiter that is <i>passed
- * over</i> in this way <i>insists</i>: it sends puts without a pause, and asks the node to hold
- * each put until the lock is released.
+ * <p>A client that ignores the queue may take the lock again and again. A waiter is <i>passed
+ * over</i> if the lock changes hands although that waiter was first in the queue. It then
+ * <i>insists</i>: it sends puts without a pause, and asks the node to hold each put until the lock
+ * is released.
  *
  * <p>However the wait ends, it leaves no key behind. A put whose answer nobody waits for is undone
  * in the background.
@@ -38,7 +39,7 @@ final class LockWait implements OpenResources.Resource {
    */
   private static final int MAX_UNUSED_TURNS = 3;
 
-  /** The time for an answer, even if the caller's wait ends sooner. */
+  /** The shortest time that a call gets for its answer, even if the caller's wait ends sooner. */
   private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /** How long a waiter that was passed over asks without a pause. */
@@ -50,6 +51,7 @@ final class LockWait implements OpenResources.Resource {
   /** The pause between two reads of the lock while a watch reports its release. */
   private static final long WATCHED_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
+  /** The pause between two reads of the lock without a watch, and after a failed call. */
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   private final ClientState state;
@@ -61,7 +63,11 @@ final class LockWait implements OpenResources.Resource {
   private final long waitNanos;
   private final long beganNanos = System.nanoTime();
 
-  /** For how long this client has just held the lock back to back. See {@link Locks}. */
+  /**
+   * For how long this client has just held the lock back to back. After a long streak it leaves a
+   * <i>gap</i>: it lets the lock stay free for a moment, so that waiters of an old release, which
+   * do not queue, get a chance. See {@link Locks}.
+   */
   private final long streakNanos;
 
   private final LockQueue queue;
@@ -72,7 +78,9 @@ final class LockWait implements OpenResources.Resource {
   private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
   private volatile boolean isStopped;
 
-  // Used only by the waiting thread
+  // The fields below are used only by the waiting thread.
+
+  /** The background writes that undo this wait's puts, or take it out of the queue. */
   private final List<CompletableFuture<?>> cleanups = new ArrayList<>();
   private @Nullable WatchStreams watch;
 
@@ -82,12 +90,25 @@ final class LockWait implements OpenResources.Resource {
   /** True if the lock was free when it was last seen. */
   private boolean isFree;
 
+  /**
+   * True once this waiter has been passed over. From then on, its puts for a held lock wait at the
+   * node.
+   */
   private boolean isPassedOver;
+
+  /**
+   * The time from which turns are counted: since the lock was seen free, or the waiters ahead last
+   * changed.
+   */
   private long freeSinceNanos;
 
-  /** The holder that this waiter comes right after; null if others are ahead. */
+  /**
+   * The lock's value, which identifies its holder, as last seen while this waiter was first in the
+   * queue; null if others are ahead. Seeing another holder next means being passed over.
+   */
   private byte @Nullable [] predecessor;
 
+  /** Until this time the waiter sends puts regardless of the queue. */
   private long insistUntilNanos = beganNanos;
 
   /** When the wait last made normal progress. Limits how long {@link #onLate} tries again. */
@@ -187,8 +208,10 @@ final class LockWait implements OpenResources.Resource {
       Written written = answerOf(put);
       if (!written.done()) {
         long tookMillis = TimeUnit.NANOSECONDS.toMillis(state.timer().nanoTime() - sentNanos);
+        // A slow answer suggests that the node has held the put back, which older nodes do not.
+        // Insisting then costs only a few requests a second, so it may continue.
         if (waitMillis > 0 && tookMillis >= AT_NODE_MILLIS / 5) {
-          insistUntilNanos = System.nanoTime() + INSIST_NANOS; // cheap, because the node waits
+          insistUntilNanos = System.nanoTime() + INSIST_NANOS;
         }
         onHeld(written.found());
         return null;
@@ -239,10 +262,10 @@ final class LockWait implements OpenResources.Resource {
   }
 
   /**
-   * Starts to ask without pause if the lock went from one holder to another although this waiter
-   * was first. That other client does not use the queue, and asks again as soon as its release is
-   * acknowledged. Only a request that waits at the node gets ahead of it; at an older node, only
-   * one that arrives during the release.
+   * Notes that somebody else holds the lock, and starts to insist if this waiter was passed over.
+   * The client that got ahead does not use the queue, and asks again as soon as its release is
+   * acknowledged. Only a put that already waits at the node is faster than that. An older node does
+   * not hold puts back, so there the put must happen to arrive during the release.
    */
   private void onHeld(@Nullable VersionedValue found) {
     isFree = false;
@@ -281,6 +304,10 @@ final class LockWait implements OpenResources.Resource {
 
   // Waiting
 
+  /**
+   * Reads the lock and the queue. Unless it is then this waiter's turn, joins the queue and waits
+   * for a change.
+   */
   private void lookAndWait() {
     List<String> before = queue.ahead();
     CompletableFuture<?> queueRead = queue.read();
@@ -290,7 +317,8 @@ final class LockWait implements OpenResources.Resource {
       isFree = false; // a new turn has begun
     }
     if (found != null && found.ttlMillis() == 0) {
-      // No lock, or a node too old for locks. The answer to a put tells which, and writes nothing.
+      // A value that never expires: either the key is not a lock, or the node is too old for locks.
+      // Send a put, whose answer tells which. It writes nothing, because the key exists.
       insistUntilNanos = System.nanoTime() + INSIST_NANOS;
     } else if (found == null) {
       onFree();
@@ -365,6 +393,8 @@ final class LockWait implements OpenResources.Resource {
   private boolean onChange(Change change) {
     boolean wasFree = isFree;
     if (!change.concerns(key)) {
+      // The queue has changed. That matters while turns are being counted, or if the only waiter
+      // ahead may have left.
       return wasFree || queue.ahead().size() == 1;
     }
     if (change.isGone()) {
@@ -426,6 +456,8 @@ final class LockWait implements OpenResources.Resource {
     if (watch != null) {
       watch.close();
     }
+    // If this waiter got the lock because those ahead let their turns pass, they count as dead, and
+    // are removed from the queue with it.
     boolean skipped = lock != null && isFree && untilMyTurnNanos() <= 0;
     CompletableFuture<?> left =
         state.openResources().finishBeforeEnd(queue.leave(skipped ? queue.ahead() : List.of()));

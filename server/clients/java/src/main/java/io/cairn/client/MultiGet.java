@@ -26,9 +26,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads several keys. The values have the order of the keys, whichever nodes they are on.
  *
- * <p>The keys are split into parts, one for each node that must be asked. Each part is a {@link
- * Call}. If a node no longer leads all shards of its part, the part is replaced by one call for
- * each shard, which looks up that shard's leader.
+ * <p>The keys are split into parts, one for each node that must be asked. Each part is a
+ * {@link Call}. If a node no longer leads all shards of its part, the part is replaced by one call
+ * for each shard, which looks up that shard's leader.
+ *
+ * <p>The client limits its outstanding calls: {@code enter} takes a slot, and {@code leave} gives
+ * it back. Reads that any replica may answer have slots of their own, which the argument
+ * {@code !toLeaders} selects. The multi-get holds one slot until it has sent its parts, and only
+ * that step can be refused. Each part then holds a slot until it ends.
+ *
+ * @param <R> the result, which is made from the joined answers of all parts
  */
 final class MultiGet<R> extends CompletableFuture<R> {
 
@@ -43,10 +50,20 @@ final class MultiGet<R> extends CompletableFuture<R> {
   private final long startNanos;
   private final long timeoutNanos;
 
+  /** The values that have arrived, at the indexes of their keys. */
   private final OptionalValue[] values; // guarded by this
+
+  /**
+   * The answer being built. It collects the log positions at which the parts were read, and gets a
+   * header only if a single part has read all keys.
+   */
   private final MultiGetResponse.Builder joined = MultiGetResponse.newBuilder(); // guarded by this
+
   private final List<CompletableFuture<?>> parts = new ArrayList<>(); // guarded by this
+
+  /** The number of parts that have not ended. */
   private int outstanding; // guarded by this
+
   private @Nullable Throwable failure; // guarded by this
 
   /**
@@ -88,7 +105,7 @@ final class MultiGet<R> extends CompletableFuture<R> {
   /**
    * Starts the call, or fails it if the client has too many under way.
    *
-   * @param mayWait as for {@link ClientState#enterOrRefuse}
+   * @param mayWait true if the thread may wait for a free slot
    */
   CompletableFuture<R> start(boolean mayWait) {
     FailureStatus refusal = client.enterOrRefuse(!toLeaders, mayWait);

@@ -63,7 +63,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Only reading a scan and {@link #hold} block. Thread-safe.
  */
 public final class Relay implements AutoCloseable {
-  /** The unread bytes that one stream may hold. gRPC would raise that to 8 MiB for each. */
+  /**
+   * The flow-control window of the relay's streams: the unread bytes that one stream may hold. Left
+   * to itself, gRPC would raise that to 8 MiB for each.
+   */
   public static final int WINDOW_BYTES = Network.RELAY_WINDOW_BYTES;
 
   private static final FailureStatus FOUND_IS_LOST =
@@ -72,6 +75,8 @@ public final class Relay implements AutoCloseable {
           "The write was applied, but it took a retry, and the previous value is not known.");
 
   private final ClientState client;
+
+  /** The memory that all forwarded watches share for changes that they have not passed on. */
   private final ReadAhead.Budget unreadChanges;
 
   /**
@@ -109,7 +114,10 @@ public final class Relay implements AutoCloseable {
         : new Relay(new ClientState(client, principal, client.isLastHop()), unreadChanges);
   }
 
-  /** Begins to look for ways around these nodes, before any call has failed at them. */
+  /**
+   * Probes these nodes as if a call had failed at them. If one stays silent, its calls are then
+   * sent through another node without first having to time out.
+   */
   public void suspect(List<Integer> nodeIds) {
     var _ = // without a map, the first calls find out by themselves
         client
@@ -122,7 +130,10 @@ public final class Relay implements AutoCloseable {
                     .forEach(client.detours()::onLost));
   }
 
-  /** Returns a view for calls that another node has forwarded. No further node forwards them. */
+  /**
+   * Returns a view for calls that another node has already forwarded to this one. They go straight
+   * to the node that serves them and are never forwarded again, so they cannot loop.
+   */
   public Relay asLastHop() {
     return new Relay(
         new ClientState(client, client.principal(), /* isLastHop= */ true), unreadChanges);
@@ -143,7 +154,9 @@ public final class Relay implements AutoCloseable {
         Rpc.EXISTS, route(request.getKey(), isStrong(request.getConsistency())), request, nanos);
   }
 
-  /** The answer has no header if it is joined from several. */
+  /**
+   * Reads several keys. The answer has no header if it is joined from the answers of several calls.
+   */
   public CompletableFuture<MultiGetResponse> multiGet(MultiGetRequest request, long nanos) {
     return new MultiGet<MultiGetResponse>(
             client,
@@ -186,9 +199,13 @@ public final class Relay implements AutoCloseable {
   }
 
   /**
-   * Wraps a write that must return the key's previous value. The answer to a retry lacks the value
-   * that an earlier attempt found. The caller does not know that the relay has retried, and would
-   * conclude that the key did not exist, so the call fails instead.
+   * Wraps a write that must return the key's previous value, which the protocol calls
+   * {@code found}. The answer to a retry lacks the value that an earlier attempt found. The caller
+   * does not know that the relay has retried, and would conclude that the key did not exist, so the
+   * call fails instead.
+   *
+   * @param isComplete true for an answer that is right even after a retry: it has the previous
+   *     value, or says that the write's condition was not met
    */
   @SuppressWarnings("FutureReturnValueIgnored") // the callbacks handle both endings
   private static <A> CompletableFuture<A> withFound(
@@ -257,6 +274,10 @@ public final class Relay implements AutoCloseable {
     return Route.toShardOf(client, key.toByteArray(), toLeader);
   }
 
+  /**
+   * Sends a request without a write id. A write of that kind, such as a clear, cannot be retried
+   * after a timeout, so it is <i>patient</i>: it waits for a slow leader until the deadline.
+   */
   private <Q, A> CompletableFuture<A> send(Rpc<Q, A, A> rpc, Route route, Q request, long nanos) {
     return new Call<>(client, rpc, route, null, id -> request, client.timer().nanoTime())
         .patient(rpc.retryRule() == RetryRule.WRITE_ONCE)
@@ -264,6 +285,12 @@ public final class Relay implements AutoCloseable {
         .start(false);
   }
 
+  /**
+   * Sends a write with a write id to the leader of the key's shard.
+   *
+   * @param returnsFound true if the answer may carry values that the write found. A retry could not
+   *     recover them, so the call waits for a slow leader instead of trying again.
+   */
   private <Q, A> CompletableFuture<A> write(
       Rpc<Q, A, A> rpc,
       ByteString key,
@@ -281,8 +308,9 @@ public final class Relay implements AutoCloseable {
   /**
    * Opens a scan. Its limit must not be negative.
    *
-   * @param onHeader takes each header and its {@code read}, on the thread that reads the scan. An
-   *     empty header means that the node is still at work.
+   * @param onHeader is called before the entries of each shard, on the thread that reads the scan.
+   *     It gets the shard's header, and the key range and log offset at which the shard is read. An
+   *     empty header is a keep-alive: the node is still at work.
    */
   public CloseableIterator<ScanEntry> scan(
       ScanRequest request, boolean keysOnly, BiConsumer<ResponseHeader, Seen> onHeader) {
@@ -391,7 +419,10 @@ public final class Relay implements AutoCloseable {
       }
     }
 
-    /** Returns a message with the position after the last one that was polled. */
+    /**
+     * Returns a message without changes, whose cursor is the position after the last message that
+     * was polled.
+     */
     public WatchResponse heartbeat(ResponseHeader header) {
       return streams.withPosition(WatchResponse.newBuilder().setHeader(header).build());
     }

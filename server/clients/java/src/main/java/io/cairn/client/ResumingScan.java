@@ -38,17 +38,23 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A scan that the caller reads item by item. It has one stream at a time, from the node that has
- * the next keys. When that node has no more of the range, it reports the remaining range, and the
- * scan continues at another node. At most two chunks wait here unread. The node sends the next one
- * when the caller has read one.
+ * the next keys, and the items arrive in messages called <i>chunks</i>. When that node has no more
+ * of the range, it reports the remaining range, and the scan continues at another node. At most two
+ * chunks wait here unread. The node sends the next one when the caller has read one.
  *
  * <p>If the stream breaks, another one is opened after the last item that the caller got, from
- * whichever node then serves the next keys. A snapshot read fails instead. Over several shards, it
- * reads the parts of a {@link SnapshotReadHandle}.
+ * whichever node then serves the next keys. A snapshot read ({@code oneMoment} in the options)
+ * fails instead, because no other node has its snapshot. A snapshot read over several shards first
+ * opens a {@link SnapshotReadHandle}. The handle lists the snapshot's <i>parts</i>, each a key
+ * range and the leader that holds it, and the scan reads them in order with one stream each.
  *
  * <p>A scan that the caller forgot to close ends when it is garbage collected. Until then it holds
  * two chunks and the stream's flow-control window (up to 8 MiB) in the client, and counts towards
  * its node's limit on scans.
+ *
+ * @param <Q> the request
+ * @param <A> a chunk
+ * @param <T> an item: an entry or a key
  */
 final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
 
@@ -86,6 +92,8 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   private @Nullable CairnException failed;
 
   private final ScanRetries retries;
+
+  /** The node of the last failure. If it is asked again, it is told to reconnect first. */
   private @Nullable Node brokenNode;
 
   ResumingScan(ClientState client, ScanRpc<Q, A, T> rpc, ScanOptions options) {
@@ -144,6 +152,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     return ByteString.copyFrom(item == null ? options.after() : rpc.key().apply(item));
   }
 
+  /** Returns the limit for the next request; 0 for no limit. */
   private long itemsLeft() {
     return options.limit() == 0 ? 0 : options.limit() - returned;
   }
@@ -222,6 +231,9 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
       onBroken(null, Failures.noLeader(shard), null);
       return;
     }
+    // A snapshot read of a single shard is an ordinary stream. One of several shards needs all
+    // their leaders. If the client reaches one of them only through a node that forwards, that node
+    // takes the snapshot, and sends all parts on one stream.
     boolean hasParts = options.oneMoment() && shard != lastShard(map);
     SnapshotReadLeaders leaders =
         hasParts ? new SnapshotReadLeaders(client, map, range.start(), range.end()) : null;
@@ -236,6 +248,10 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     }
   }
 
+  /**
+   * Asks the node for a snapshot of several shards. Leaders that were not heard from lately are
+   * probed first, because the scan cannot change its path once it has begun.
+   */
   private void takeSnapshot(Node node, SnapshotReadLeaders leaders) throws InterruptedException {
     Probe lost = leaders.lostProbeOrNull(Math.min(retries.leftNanos(), retries.attemptNanos()));
     FailureStatus failure;
@@ -355,7 +371,9 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
 
   private void takeEvent(ScanStream<Q, A, T> open) throws InterruptedException {
     retries.beginWaiting();
-    // No other node has the snapshot, and a node that forwards is silent while it takes one.
+    // Wait for the whole deadline instead of one attempt's time in two cases: a snapshot read has
+    // begun, so no other node could continue it; or a node that forwards is still taking the
+    // snapshot, and sends nothing meanwhile.
     boolean isPatient = hasSnapshot || (options.oneMoment() && open.node.forwards());
     Event event =
         open.events.poll(
@@ -401,6 +419,8 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
       return;
     }
     if (header.getEpoch() > 0) { // the chunk has a shard's header
+      // Note the log position at which the shard is read: in the client's session, so that later
+      // SESSION reads are no older, and for read().
       Seen part = rpc.read().apply(message);
       map()
           .saw(
@@ -422,7 +442,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     if (!open.items.isEmpty()) {
       retries.onProgress();
     } else if (open.hasAnswered && header.getEpoch() == 0 && open.rest == null) {
-      onHeader.accept(message);
+      onHeader.accept(message); // a keep-alive
     }
     open.hasAnswered = true;
     hasSnapshot = options.oneMoment();
@@ -441,7 +461,9 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   /** Waits before another stream is opened. Throws if the scan has failed for good. */
   private void onBroken(@Nullable Node node, FailureStatus failure, @Nullable Throwable cause)
       throws InterruptedException {
-    // A part that has not begun may still be held: its node may be busy, or not connected yet.
+    // Before a snapshot read has delivered a chunk, it can start over like any scan. Afterwards it
+    // can only ask again for a part whose stream has not answered yet: the node may be busy or not
+    // connected, and still hold that part. A part that breaks halfway ends the scan.
     boolean isUnread = current.stream == null || !current.stream.hasAnswered;
     boolean mayAskAgain =
         !hasSnapshot

@@ -15,17 +15,20 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A gRPC method of the node that answers with a stream of chunks.
+ * Describes one of the node's scan methods, {@code Scan} or {@code Keys}, so that the same code can
+ * read both. Each answers with a stream of messages, called <i>chunks</i>.
  *
  * @param <Q> request
  * @param <A> chunk
  * @param <T> item of a chunk
- * @param request makes the request for the remaining part of a scan
- * @param header reads the header of a chunk, which only the first chunk of each shard has
- * @param read reads the keys that the scan gets from that shard, and how far it sees them
- * @param items reads the items of a chunk, in order
- * @param rest reads the range to request from another node; null for none
- * @param key reads the key of an item
+ * @param request converts the request for the remaining part of a scan to this method's type
+ * @param header returns the header of a chunk, which only the first chunk of each shard has
+ * @param read returns, from a chunk with a header, the key range that is read from that shard, and
+ *     the log offset below which the scan sees all changes of those keys
+ * @param items returns the items of a chunk, in order
+ * @param rest returns the part of the range that this node does not have, which must be requested
+ *     from another node; null for none
+ * @param key returns the key of an item
  */
 record ScanRpc<Q, A, T>(
     MethodDescriptor<Q, A> method,
@@ -40,12 +43,16 @@ record ScanRpc<Q, A, T>(
     return method.equals(KvGrpc.getKeysMethod());
   }
 
-  /** Returns this method with other items. */
+  /** Returns the same method, with another way to turn a chunk into items. */
   <U> ScanRpc<Q, A, U> withItems(Function<A, List<U>> newItems, Function<U, byte[]> newKey) {
     return new ScanRpc<>(method, request, header, read, newItems, rest, newKey);
   }
 
-  /** Returns this method with the session of another client. */
+  /**
+   * Returns this method for a node that forwards a client's scan. A SESSION scan must be at least
+   * as new as what that client has seen, so its requests carry the client's log positions and
+   * staleness limit instead of the forwarding node's own.
+   */
   ScanRpc<Q, A, T> relayed(List<Seen> seen, int maxStalenessMillis) {
     Function<ScanRequest, ScanRequest> own =
         rest ->
@@ -69,6 +76,10 @@ record ScanRpc<Q, A, T>(
           chunk -> chunk.hasRest() ? KeyRange.fromWire(chunk.getRest()) : null,
           KeyValue::key);
 
+  /**
+   * Like {@link #SCAN}, but each item is the protobuf entry with its time of expiry, for the
+   * modules of Cairn itself.
+   */
   static final ScanRpc<ScanRequest, ScanResponse, ScanEntry> ENTRIES =
       SCAN.withItems(ScanEntry::allOf, ScanEntry::key);
 

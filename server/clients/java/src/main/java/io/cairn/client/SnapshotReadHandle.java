@@ -16,22 +16,40 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An open snapshot read: a call of {@code Moments/Open}, during which the leaders keep their parts
- * of the scan's range unchanged for it. The scan's thread uses it, and any thread may close it. It
- * must not refer to the scan, which could then never be garbage collected.
+ * Keeps the snapshot of a scan over several shards alive. The protocol calls such a snapshot a
+ * <i>moment</i>, and it lasts as long as this object's call of {@code Moments/Open}. The node
+ * answers that call with the snapshot's id and its <i>parts</i>: key ranges, each with the leader
+ * that holds it unchanged. The scan reads the parts in order, with streams of its own, and this
+ * object tracks which part is next.
+ *
+ * <p>The scan's thread uses it, and any thread may close it. It must not refer to the scan, which
+ * could then never be garbage collected.
  */
 final class SnapshotReadHandle extends ClientCall.Listener<OpenMomentResponse> {
+  /** The shortest time between two keep-alive messages. See {@link #onChunk}. */
   private static final long SIGN_OF_LIFE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   private final Node node;
+
+  /** The caller on whose behalf a node forwards the scan; otherwise empty. */
   private final String principal;
+
   private final OpenMomentRequest request;
   private final ClientCall<OpenMomentRequest, OpenMomentResponse> call;
+
+  /**
+   * Gets a permit for each message of the node and for the end of the call, to wake the scan's
+   * thread.
+   */
   private final Semaphore news = new Semaphore(0);
+
   private volatile OpenMomentResponse answer = OpenMomentResponse.getDefaultInstance();
   private volatile @Nullable FailureStatus failure;
   private int partsRead;
+
+  /** When the request was last sent. */
   private long sentNanos = System.nanoTime();
+
   private boolean closed; // guarded by this
 
   SnapshotReadHandle(Node node, String principal, ScanOptions options, boolean keysOnly) {
@@ -80,6 +98,7 @@ final class SnapshotReadHandle extends ClientCall.Listener<OpenMomentResponse> {
     news.release();
   }
 
+  /** Returns the snapshot's id, which the requests for its parts carry; 0 until it is taken. */
   long id() {
     return answer.getMoment();
   }
@@ -97,7 +116,10 @@ final class SnapshotReadHandle extends ClientCall.Listener<OpenMomentResponse> {
     partsRead++;
   }
 
-  /** Tells the node now and then that the scan is still being read. */
+  /**
+   * Called for each chunk of entries that the scan reads. Repeats the request now and then as a
+   * keep-alive, because the node would otherwise regard the snapshot as unread.
+   */
   synchronized void onChunk() {
     long nowNanos = System.nanoTime();
     if (!closed && nowNanos - sentNanos >= SIGN_OF_LIFE_NANOS && call.isReady()) {

@@ -15,19 +15,25 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The high watermarks of a watch's shards, from one STRONG read in each. A watch that has passed
- * them has delivered everything that was committed before the barrier began.
+ * Finds out whether a watch has caught up with the leaders. When it is created, it sends one STRONG
+ * read to each watched shard, whose answer has the shard's epoch and high watermark (the end of its
+ * committed log). A watch whose cursor has reached all of them has delivered everything that was
+ * committed before the barrier began.
  *
- * <p>Heartbeats cannot prove that, because a node that is cut off from its cluster sends them too.
+ * <p>The watch's own heartbeats cannot prove that, because a node that is cut off from its cluster
+ * sends them too.
  */
 final class WatchBarrier {
 
   /** How a cursor relates to the barrier. */
   enum Verdict {
+    /** Some of the reads are still under way. */
     UNANSWERED,
+    /** In some shard, the cursor has not reached the high watermark. */
     BEHIND,
     /** The cursor has a shard that did not answer, as after a split or a merge. */
     OTHER_SHARDS,
+    /** The cursor has reached the high watermark in every shard. */
     PASSED
   }
 
@@ -35,6 +41,7 @@ final class WatchBarrier {
   private final long beganNanos;
   private final List<CompletableFuture<ResponseHeader>> reads;
 
+  /** Sends the reads: for each shard in the cursor, one of its first watched key. */
   WatchBarrier(AsyncCairnClient client, WatchOptions options, byte[] cursor, long nowNanos) {
     watched = FeedCursors.watched(options.request());
     beganNanos = nowNanos;
@@ -78,6 +85,10 @@ final class WatchBarrier {
     return isBehind ? Verdict.BEHIND : Verdict.PASSED;
   }
 
+  /**
+   * Decodes a cursor into its <i>places</i>, the watch's position in each shard's log. Leaves out
+   * the shards without a watched key.
+   */
   private List<FeedPosition> places(byte[] bytes) {
     Cursor cursor = requireNonNull(FeedCursors.readOrNull(ByteString.copyFrom(bytes))).cursor();
     return cursor.places().stream().filter(place -> !place.keysOf(watched).isEmpty()).toList();

@@ -19,6 +19,10 @@ import org.jspecify.annotations.Nullable;
  * which nodes the watch has failed, and skips them. When no candidate is left, the watch pauses and
  * then tries all nodes again. It fails for good if no node has the changes after its cursor, or if
  * a failure is not retryable. Not thread-safe.
+ *
+ * <p>A node is <i>cut off</i> if this client cannot reach it, although the cluster may. A
+ * <i>detour</i> is another node that forwards calls to it. The client's {@code Detours} probes the
+ * nodes that have failed, and keeps track of both.
  */
 final class WatchRoute {
   private final ClientState client;
@@ -33,13 +37,17 @@ final class WatchRoute {
    */
   private final Map<Integer, Set<Node>> unable = new TreeMap<>();
 
-  /** Null while every watched key is served by a node. */
+  /** Why some watched keys have no node; null while every watched key is served. */
   private @Nullable FailureStatus lastFailure;
 
   /** Since when some keys have had no node. Valid only while there is a {@link #lastFailure}. */
   private long lostSinceNanos;
 
+  /**
+   * The number of pauses since all keys were last served. Each is longer, by exponential backoff.
+   */
   private int pauses;
+
   private long pausedUntilNanos;
 
   WatchRoute(ClientState client, WatchOptions options) {
@@ -61,7 +69,8 @@ final class WatchRoute {
             .flatMap(List::stream)
             .map(client::wayTo)
             .filter(Node::forwards)
-            .toList(); // visits all replicas, because Detours stops probing an unused node
+            // No findFirst(): wayTo must see each replica, or Detours stops probing it as unused.
+            .toList();
     return detours.isEmpty() ? null : detours.getFirst();
   }
 
@@ -75,6 +84,10 @@ final class WatchRoute {
             .orElse(null);
   }
 
+  /**
+   * Returns the nodes to try, the best first: the leader for a STRONG watch, then the replica that
+   * the client prefers, then the other replicas. Nodes that are cut off come last.
+   */
   private List<Node> candidates(ShardMap map, int shard) {
     Node preferred = client.nodes().preferred();
     List<Node> candidates = new ArrayList<>();
@@ -109,7 +122,8 @@ final class WatchRoute {
   /**
    * Notes that a stream has ended. Returns false if no other node can help.
    *
-   * @param concerned the one of its shards that the failure names, if any
+   * @param shards the shards that the stream served
+   * @param concerned the one of those shards that the failure names; null if it names none
    */
   boolean onEnd(
       Node node, Set<Integer> shards, @Nullable Integer concerned, FailureStatus failure) {
@@ -126,16 +140,20 @@ final class WatchRoute {
         }
         avoided.add(node);
         if (Failures.isLost(failure)) {
+          // The node can serve no shard at present. Ask another one for the shard map, and probe
+          // this one to see whether it needs a detour.
           client.nodes().leave(node);
           client.detours().onLost(node);
         } else {
-          node.onLost(); // a node without the shard may have taken over the replica's IP address
+          // Resolve its name again: a node without the shard may have got the replica's IP address.
+          node.onLost();
         }
         if (failure.failure() == Failure.DEADLINE_EXCEEDED) {
-          // Trying the nodes in turn would cost seconds for each that is silent too.
+          // Probe all nodes at once. Trying them in turn would cost seconds for each that is silent
+          // too.
           client.nodes().all().stream().filter(Node::hasAddress).forEach(client.detours()::onLost);
         }
-        client.detours().onFailed(node);
+        client.detours().onFailed(node); // if it was a detour, another one is chosen
       }
     }
     return true;
@@ -167,7 +185,11 @@ final class WatchRoute {
     return Failures.withStory(failure, 1, lostNanos, client.cluster().foreignerOrNull());
   }
 
-  /** Returns the failure that ends the watch if no node can continue it in this shard. */
+  /**
+   * Returns the failure that ends the watch if no node can continue it in this shard; otherwise
+   * null. That is so if the logs of all replicas were trimmed beyond the cursor, or if some were,
+   * and the others have not served the watch within the client's deadline.
+   */
   @Nullable FailureStatus finalFailureOrNull(ShardMap map, int shard) {
     FailureStatus failure = lastFailure;
     Set<Node> excluded = unable.getOrDefault(shard, Set.of());

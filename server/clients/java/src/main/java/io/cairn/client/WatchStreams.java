@@ -40,6 +40,11 @@ import org.jspecify.annotations.Nullable;
  * <p>The <i>reader</i> is the user of this class, such as a {@link Watch} or a {@link Relay}.
  * gRPC's threads only queue events and run {@code onNews}. The reader then polls, which handles the
  * events and opens missing streams. No method blocks. Thread-safe.
+ *
+ * <p>The <i>map</i> is the client's shard map, which may be stale. A stream has <i>begun</i> once
+ * its first message is handled, and the watch has begun once every watched key has had such a
+ * stream. A <i>detour</i> is a node that forwards the whole watch, because the client cannot reach
+ * any replica of some shard.
  */
 final class WatchStreams implements AutoCloseable {
 
@@ -77,7 +82,10 @@ final class WatchStreams implements AutoCloseable {
 
   private final ClientState client;
   private final WatchOptions options;
+
+  /** Recognises puts that only extend a key's expiry, for watches that leave those out. */
   private final Renewals renewals = new Renewals();
+
   private final Runnable onNews;
 
   /**
@@ -90,15 +98,23 @@ final class WatchStreams implements AutoCloseable {
   // Guarded by this
   private WatchPlan<Node> plan;
   private ByteString clusterId = ByteString.EMPTY;
+
+  /** Chooses the node for each shard, and remembers which nodes have failed. */
   private final WatchRoute route;
 
   /** The calls of the plan's streams. */
   private final List<Stream> open = new ArrayList<>();
 
-  /** The events of streams that have begun, while other streams have not. */
+  /**
+   * Events that are held back until the whole watch has begun. They come from streams that began
+   * sooner than the others.
+   */
   private final Deque<Event> early = new ArrayDeque<>();
 
-  /** True if the map was fetched since a stream last ended. */
+  /**
+   * True if the map was fetched since a stream last ended. The watch then uses it even if it is
+   * older than the cursor.
+   */
   private boolean hasFetchedMap;
 
   private boolean isFetchingMap;
@@ -131,12 +147,17 @@ final class WatchStreams implements AutoCloseable {
     private final Node node;
 
     /**
-     * The node itself, or the sibling whose connection carries this call ({@link Node#forWatch}).
+     * The object whose connection carries this call. A node limits the calls on one connection, so
+     * with many watches this is a further connection to the same address ({@link Node#forWatch}).
      */
     private final Node carrier;
 
+    /** Tracks whether the carrier's connection is alive, and its node healthy. */
     private final ConnectionLiveness pulse;
+
+    /** The stream's flow control: decides when to request the next message. */
     private final ReadAhead ahead = new ReadAhead(budget);
+
     private final WatchRequest request;
     private final ClientCall<WatchRequest, WatchResponse> call;
 
@@ -146,6 +167,7 @@ final class WatchStreams implements AutoCloseable {
      */
     private final AtomicInteger unread = new AtomicInteger();
 
+    /** When the reader last took a message of this stream, or else when the stream was made. */
     private volatile long heardNanos = client.timer().nanoTime();
 
     Stream(WatchPlan.Stream<Node> planned) {
@@ -193,6 +215,7 @@ final class WatchStreams implements AutoCloseable {
       if (verdict == ReadAhead.Verdict.KEEP_AND_REQUEST) {
         call.request(1);
       } else if (verdict != ReadAhead.Verdict.KEEP) {
+        // The budget is short. Another stream continues from the cursor after a pause.
         events.add(new End(this, NO_MEMORY));
         call.cancel(NO_MEMORY.message(), null);
       }
@@ -393,6 +416,7 @@ final class WatchStreams implements AutoCloseable {
       }
       case INVALID_CURSOR -> throw fail(LACKS_KEYS);
       case LOST -> {
+        // The streams' positions no longer cover each watched key exactly once.
         if (!plan.hasBegun() && options.cursorOrNull() == null) {
           // Nothing is lost yet. The map may lack boundaries that the user could not read then.
           onEnd(stream, OTHER_SHARDS);
@@ -405,6 +429,7 @@ final class WatchStreams implements AutoCloseable {
       }
     }
     if (first) {
+      // A shard's heir is the shard that has taken it over in a merge, or else the shard itself.
       route.onBegun(map().heirsOf(stream.planned.shards()), plan.isServed());
     }
     stream.onTaken(response);
@@ -412,9 +437,11 @@ final class WatchStreams implements AutoCloseable {
     if (first && response.getChangesCount() == 0) {
       return null;
     }
+    // A node's cursor covers only its own stream. With several, insert that of the whole watch.
     return open.size() == 1 && !plan.lacksStreams() ? response : withPosition(response);
   }
 
+  /** Decodes a cursor, and remembers its cluster id. Fails the watch if the cursor is malformed. */
   private Cursor read(ByteString cursor) {
     FeedCursors.Saved saved = FeedCursors.readOrNull(cursor);
     if (saved == null) {
@@ -424,6 +451,10 @@ final class WatchStreams implements AutoCloseable {
     return saved.cursor();
   }
 
+  /**
+   * Drops a stream that has ended, so that the next poll replaces it, or fails the watch if no
+   * other node can help.
+   */
   private void onEnd(Stream stream, FailureStatus failure) {
     if (failure.equals(NO_MEMORY)) { // neither the node nor the map is at fault
       plan.onEnd(stream.planned);
@@ -433,6 +464,8 @@ final class WatchStreams implements AutoCloseable {
     }
     WatchShards map = map();
     if (failure.failure() == Failure.INVALID_CURSOR && plan.onInvalidCursor(stream.planned, map)) {
+      // The saved cursor did not say which keys these shards have, and the node found no watched
+      // key in them. The plan has dropped them, and the watch continues without this stream.
       route.onBegun(Set.of(), plan.isServed());
     } else if (failure.failure() == Failure.UNAUTHENTICATED && stream.planned.hasBegun()) {
       plan.onEnd(stream.planned); // the next stream sends the newest token
@@ -471,6 +504,10 @@ final class WatchStreams implements AutoCloseable {
     return new WatchShards(Objects.requireNonNull(client.cluster().mapOrNull()));
   }
 
+  /**
+   * Opens streams for the watched keys that have none. It first fetches the map if there is none,
+   * or if the cursor has seen more splits and merges ({@code keyChanges}) than the map.
+   */
   private void maybeOpen() {
     if (closed || isFetchingMap || !plan.lacksStreams()) {
       return;
@@ -488,7 +525,7 @@ final class WatchStreams implements AutoCloseable {
       }
       Node detour = route.detourOrNull(map);
       if (detour != null) {
-        plan.streams().forEach(plan::onEnd);
+        plan.streams().forEach(plan::onEnd); // a node forwards only a whole watch
       }
       Set<Integer> withoutNode =
           plan.assign(new WatchShards(map), shard -> route.nodeOrNull(map, shard, detour));

@@ -15,7 +15,11 @@ import java.util.Map;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
-/** The table of the permissions that each call needs. */
+/**
+ * The table of the permissions that each call needs. A call that is entered with {@code keys} needs
+ * the basic privilege {@code USE}, and permission for the keys in its request. A call that is
+ * entered with {@code privilege} needs only that privilege.
+ */
 final class AccessRules {
 
   /**
@@ -43,7 +47,7 @@ final class AccessRules {
     keys(ClusterGrpc.getBackupsMethod(), KeyPermissions::backups);
     privilege(
         KvGrpc.getPipelineMethod(),
-        Privilege.USE); // the stream asks its Origin about each operation
+        Privilege.USE); // the stream has CallOrigin check each operation
     privilege(ClusterGrpc.getDescribeMethod(), Privilege.USE);
     privilege(ClusterGrpc.getStatusMethod(), Privilege.MONITOR);
     privilege(ClusterGrpc.getChangeMethod(), Privilege.OPERATE);
@@ -55,6 +59,11 @@ final class AccessRules {
         MomentsGrpc.getHoldMethod(), Privilege.BACK_UP); // its caller decides how long writes pause
   }
 
+  /**
+   * The rule for a forwarded {@code Hold}. That call pauses the writes of a node's shards, so that
+   * a scan of several shards can see them all at one point in time. Here the user only needs
+   * permission to read the scan's range.
+   */
   private static final Rule<HoldRequest> HOLD_FOR_SCAN =
       new Rule<>(Privilege.USE, (user, request) -> read(user, request.getScan().getRange()));
 
@@ -78,7 +87,11 @@ final class AccessRules {
     return service.startsWith("grpc.health.") || service.startsWith("grpc.reflection.");
   }
 
-  /** The rule for a call that a node makes for a user. The node decides how long a hold lasts. */
+  /**
+   * Returns the rule for a call that a node makes on behalf of a user. It differs only for {@code
+   * Hold}. A user who calls that directly decides how long writes pause, and so needs the privilege
+   * for backups. When a node calls it for a user's scan, the node decides that.
+   */
   @SuppressWarnings("unchecked") // Q is HoldRequest
   static <Q> Rule<Q> ofForwarded(MethodDescriptor<Q, ?> method) {
     return method.getFullMethodName().equals(MomentsGrpc.getHoldMethod().getFullMethodName())

@@ -20,10 +20,18 @@ import org.jspecify.annotations.Nullable;
  * forwarding node names. It finds the caller's user, checks that user's permissions, and reports
  * calls to the audit log and the {@link Sampler}. Each check uses the newest access file. Calls
  * from the same source share an instance. Thread-safe.
+ *
+ * <p>Two kinds of claim can come with a call. A <i>forwarded</i> call names the caller on whose
+ * behalf it is made, by a <i>principal</i>: that caller's token or certificate name, as {@link
+ * Principals} encodes it. This decides whose permissions apply. A <i>relayed</i> call has a header
+ * which says that a node has passed it on. This only keeps {@code cairn top} from counting the call
+ * twice.
  */
 public final class CallOrigin {
+  /** Hands the origin of a pipelined stream to its service, which checks each operation with it. */
   static final Context.Key<CallOrigin> CURRENT = Context.key("cairn-origin");
 
+  /** The size at which {@link #callers} is emptied. */
   private static final int MAX_REMEMBERED = 1_000;
 
   /** The user that this origin was found to be in one version of the access file. */
@@ -31,7 +39,11 @@ public final class CallOrigin {
 
   private final Access access;
   private final Connection connection;
+
+  /** The call's authorization header, which holds its token; null for none, or if forwarded. */
   private final @Nullable String header;
+
+  /** The credentials by which the user is looked up: the direct caller's, or the claimed ones. */
   private final String principal;
 
   /** True if the call is made on behalf of another caller, whom the principal names. */
@@ -40,10 +52,15 @@ public final class CallOrigin {
   /** True if another node has counted the calls for its samples. */
   private final boolean isRelayed;
 
-  /** The callers for whom a node has called. Keeping them saves hashing a token for each call. */
+  /**
+   * If this origin is a node, the origins of the callers for whom it has called, by principal.
+   * Keeping them saves hashing a token for each call.
+   */
   private final Map<String, CallOrigin> callers = new ConcurrentHashMap<>();
 
   private volatile @Nullable Found found;
+
+  /** The cached result of {@link #asRelayed}. */
   private volatile @Nullable CallOrigin relayed;
 
   /**
@@ -81,13 +98,17 @@ public final class CallOrigin {
   /**
    * Returns the origin of a call that claims to be forwarded for another caller. Only a node's
    * claim is trusted.
+   *
+   * @param claimed the principal that the call names; empty if it claims nothing
    */
   CallOrigin onBehalfOf(String claimed) {
     if (claimed.isEmpty()) {
       return this;
     }
     if (!isNode()) {
-      // Without an access file a node may ask for no certificate, and so cannot recognise nodes.
+      // With an access file, the claim of a caller that is no node gets no permissions. Without
+      // one, this node may ask for no certificate, and so cannot recognise nodes. It then keeps a
+      // claimed token, which proves itself wherever it is checked, and ignores any other claim.
       String harmless =
           access.usersOrNull() == null ? Principals.tokenOrNull(claimed) : Principals.INVALID;
       return harmless == null
@@ -122,6 +143,7 @@ public final class CallOrigin {
     return twin;
   }
 
+  /** True if the caller is a node itself: it has a node's certificate, and names nobody else. */
   private boolean isNode() {
     return connection.isNode() && header == null && !isForwarded;
   }

@@ -60,8 +60,14 @@ final class Redaction {
   }
 
   /**
-   * Replaces each unreadable boundary by a placeholder in the same gap between readable ranges. The
-   * shards keep their order and each readable key keeps its shard, so clients route as before.
+   * Replaces each unreadable shard boundary by a placeholder in the same <i>gap</i>: the range of
+   * unreadable keys around it. The shards keep their order and each readable key keeps its shard,
+   * so clients route as before.
+   *
+   * <p>For example, a user may read only the prefix {@code m/}, and shards start at {@code c} and
+   * {@code f}. Both starts lie in the gap before {@code m/}, and become keys in that gap that end
+   * with {@code (hidden 0001)} and {@code (hidden)}. The user's keys still fall into the shard that
+   * started at {@code f}.
    */
   private static DescribeResponse cluster(DescribeResponse cluster, KeySet readable) {
     DescribeResponse.Builder shown =
@@ -80,7 +86,9 @@ final class Redaction {
         ByteString end =
             i + 1 < inKeyOrder.size() ? inKeyOrder.get(i + 1).getStart() : ByteString.EMPTY;
         // Clients carry offsets from one map to the next by the start of each shard, so a shard
-        // that has readable keys always gets the same placeholder: the last of its gap.
+        // that has readable keys must always get the same placeholder. Its name therefore has no
+        // number. It is the last shard that starts in its gap, and its name sorts after the
+        // numbered ones.
         String name =
             readable.overlaps(start, end) ? HIDDEN : String.format(Locale.ROOT, "(hidden %04d)", i);
         shard.setStart(placeholder(start, name, readable));
@@ -92,13 +100,19 @@ final class Redaction {
     return shown.build();
   }
 
-  /** Returns a key that ends with the name, and lies in the same gap as the unreadable key. */
+  /**
+   * Returns a key that ends with the name, and lies in the same gap as the unreadable key. It
+   * begins with the gap's start. While the gap's end begins with the same bytes, appending the name
+   * could lead beyond that end, so zero bytes are appended first.
+   */
   private static ByteString placeholder(ByteString key, String name, KeySet readable) {
     KeyRange gap = readable.gapAround(key);
     ByteString prefix = gap.getStart();
     while (!gap.getEnd().isEmpty() && gap.getEnd().startsWith(prefix)) {
       if (prefix.equals(gap.getEnd())) {
-        return key; // the gap has only beginnings of the user's own prefix
+        // The gap has no room for a name. All its keys are leading parts of a prefix that the user
+        // may read, so the real key may be shown.
+        return key;
       }
       prefix = prefix.concat(ZERO);
     }
@@ -139,6 +153,10 @@ final class Redaction {
     return cursor.build().toByteString();
   }
 
+  /**
+   * Hides the unreadable keys of the unfinished restores, in their ranges and in their command-line
+   * options. A restore that is not wholly readable also loses its lease number.
+   */
   private static BackupStatus notes(BackupStatus notes, KeySet readable) {
     BackupStatus.Builder shown = notes.toBuilder();
     for (UnfinishedRestore.Builder restore : shown.getUnfinishedRestoresBuilderList()) {
@@ -152,7 +170,8 @@ final class Redaction {
                     ? readable.clip(keys.getStart(), keys.getEnd())
                     : KeyRange.newBuilder().setStart(HIDDEN_KEY).setEnd(HIDDEN_KEY).build());
       }
-      if (!isReadable || restore.getOptions().contains("--into ")) { // from another prefix
+      // With --into, the keys come from another prefix, which the user may be unable to read.
+      if (!isReadable || restore.getOptions().contains("--into ")) {
         restore.setOptions(QUOTED_KEY.matcher(restore.getOptions()).replaceAll(HIDDEN));
       }
     }

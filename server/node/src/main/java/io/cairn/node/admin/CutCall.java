@@ -22,9 +22,13 @@ import java.util.function.Supplier;
 
 /**
  * One call of {@code Cluster/Cut}, with which a backup takes a restore point (a <i>cut</i>). The
- * caller sends two steps. PAUSE stops the writes of the shards that this node leads, and is
- * answered with the log position of each. RESUME lets the writes continue. However the call ends,
- * the writes resume.
+ * backup opens such a call to every node that leads a shard, and waits for a first, empty answer.
+ * It then sends two steps.
+ *
+ * <p>PAUSE stops the writes of the shards that this node leads, and is answered with the log end of
+ * each, its <i>bound</i>. RESUME lets the writes continue, and is answered once each shard has
+ * <i>confirmed</i> that it stayed paused and still leads. If a shard cannot do either, the answer
+ * names it as an <i>obstacle</i>, and the cut has failed. However the call ends, the writes resume.
  */
 final class CutCall implements StreamObserver<CutRequest> {
   private enum State {
@@ -40,14 +44,19 @@ final class CutCall implements StreamObserver<CutRequest> {
           Failure.INVALID_OPERATION,
           "A cut has two steps: send PAUSE, and after its answer RESUME.");
 
+  /** Returns all shards that this node holds, whether or not it leads them. */
   private final Supplier<List<Shard>> held;
+
+  /** Tells whether this node knows of an unfinished restore. */
   private final BooleanSupplier isRestoring;
   private final LeaderPause leaders;
   private final ServerCallStreamObserver<CutResponse> caller;
   private final CutResponse.Builder answer;
 
   /**
-   * Runs the events one at a time: a call from this process does not arrive on the lane's thread.
+   * Runs the caller's requests and the shards' replies one at a time, so the fields need no lock.
+   * The replies arrive on the event loop of the call's {@code ReplyLane}, but the requests of a
+   * caller in this process do not.
    */
   private final Executor events = new SynchronizationContext((thread, failed) -> fail(failed));
 
@@ -73,7 +82,7 @@ final class CutCall implements StreamObserver<CutRequest> {
     this.caller = caller;
     leaders = new LeaderPause(cut, lane, pauses, events, this::abandon);
     answer = CutResponse.newBuilder().setHeader(header);
-    caller.setOnCancelHandler(() -> {});
+    caller.setOnCancelHandler(() -> {}); // or answering a cancelled call would throw
     caller.onNext(answer.build());
   }
 
@@ -121,7 +130,9 @@ final class CutCall implements StreamObserver<CutRequest> {
     }
     boolean isLast = state == State.RESUMING;
     state = isLast ? State.ENDED : State.PAUSED;
-    // While writes are paused, a restore can neither get into the cut nor finish its writes.
+    // The answer to PAUSE warns of an unfinished restore, of which the cut may contain a part. One
+    // check at this point is enough: while writes are paused, a restore that begins later cannot
+    // get into the cut, and one that is under way cannot finish its writes.
     CutResponse full = answer.setRestoreUnfinished(!isLast && isRestoring.getAsBoolean()).build();
     answer.clearBounds();
     caller.onNext(full);

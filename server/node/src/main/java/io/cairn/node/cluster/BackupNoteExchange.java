@@ -26,10 +26,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the cluster's <i>backup notes</i>: the record of the last restore point, and one record
- * for each unfinished restore, which is also its lease. This class answers the clients' requests
- * about them, and does the network and disk I/O with which {@link BackupNoteReplicator} replicates
- * this node's {@link BackupNotes}.
+ * Serves the cluster's <i>backup notes</i>: the record of the last restore point (a <i>cut</i>),
+ * and one record for each unfinished restore. The record of a restore is also its <i>lease</i> on
+ * the keys that it restores: its writes name the lease, and a later restore of overlapping keys
+ * revokes it. This class answers the clients' requests about the notes, and does the network and
+ * disk I/O with which {@link BackupNoteReplicator} replicates this node's {@link BackupNotes}.
+ *
+ * <p>Nodes replicate the notes by <i>exchanges</i>, in which each of two nodes merges the notes of
+ * the other. Each note has a <i>stamp</i>, a number that grows with every change, and the higher
+ * stamp wins.
  *
  * <p>The notes are not part of the metadata, so that a restore point each minute does not disturb
  * the quorum. All work is done on a thread that may wait for the disk.
@@ -59,6 +64,8 @@ public final class BackupNoteExchange {
   private final @Nullable PeerNetwork network;
   private final NodeThread thread;
   private final BackupNoteReplicator replicator;
+
+  /** Limits the requests of clients and other nodes that are waiting at the same time. */
   private final Semaphore requestSlots = new Semaphore(MAX_WAITING);
 
   /** False after a failed save, so that repeated failures are logged only once. */
@@ -95,12 +102,22 @@ public final class BackupNoteExchange {
     return notes.status();
   }
 
-  /** True if a restore surely holds this lease now. Never waits. */
+  /**
+   * True if a restore surely holds this lease now. In a cluster, that needs a recent exchange with
+   * a majority, because this node could otherwise have missed the lease's revocation. Never waits.
+   */
   public boolean holdsLease(long lease) {
     return (network == null || replicator.isTrusted()) && notes.holds(lease);
   }
 
-  /** Handles a client's checked request, and calls one of the two callbacks. */
+  /**
+   * Handles a client's checked request, and calls one of the two callbacks.
+   *
+   * <p>Every request first exchanges the notes with all nodes ({@code gather}), so that it sees the
+   * newest ones. A change is then applied here, and spread by a second round of exchanges. In that
+   * round a node counts only once it has the change on disk ({@code persist}), unless the change
+   * merely records a restore point. Each round needs a majority of the metadata quorum's members.
+   */
   public void onRequest(
       BackupsRequest request, Consumer<BackupStatus> then, Consumer<FailureStatus> otherwise) {
     if (!requestSlots.tryAcquire()) {
@@ -109,6 +126,8 @@ public final class BackupNoteExchange {
     }
     Consumer<FailureStatus> fail = otherwise.andThen(failure -> requestSlots.release());
     Runnable noMajority = () -> fail.accept(NO_MAJORITY);
+    // revocationMillis is 0 if all nodes took part in the last round. Otherwise it is the time for
+    // which a node that has missed a change may still honour a revoked lease.
     IntConsumer answer =
         revocationMillis -> {
           requestSlots.release();
@@ -181,6 +200,13 @@ public final class BackupNoteExchange {
     return isSaved;
   }
 
+  /**
+   * Sends this node's notes to another node, and merges those of its answer.
+   *
+   * @param needsDisk true if the other node counts only once it has saved the notes, which it shows
+   *     by ending the call without an error
+   * @param then gets true if the node counts towards a majority
+   */
   private void exchange(int nodeId, boolean needsDisk, Consumer<Boolean> then) {
     if (!isTakenIn()) {
       then.accept(false);

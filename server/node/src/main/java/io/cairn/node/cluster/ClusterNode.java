@@ -51,6 +51,11 @@ import org.jspecify.annotations.Nullable;
  * This node's part in its cluster: owns the metadata and the connections to the other nodes. Opens
  * the components for these, starts them in order, and closes them. A standalone node is a cluster
  * of one, whose metadata is a file.
+ *
+ * <p>The metadata is agreed by the <i>metadata quorum</i>, whose <i>members</i> are the nodes in
+ * {@code cluster.members}. Any further node gets a copy from them. In both cases the rest of the
+ * node uses the metadata through {@link #quorum()}. Despite its name, {@link Membership} exists on
+ * every node: it registers this process in the metadata, and acts on each new version.
  */
 public final class ClusterNode implements AutoCloseable {
   private final NodeConfig config;
@@ -63,11 +68,20 @@ public final class ClusterNode implements AutoCloseable {
   /** Does the quorum's work that waits for the disk, which must not delay heartbeats. */
   private final NodeThread quorumThread;
 
+  /** Checks this node's files of the metadata for damage. */
   private final MetadataScrub scrub;
+
+  /** Decides, for the health probes, whether this node has lost contact with its cluster. */
   private final ClusterConnectivity connectivity = new ClusterConnectivity();
+
+  /** Keeps the records of the last restore point and of unfinished restores. */
   private final BackupNoteExchange notes;
   private final Access access;
+
+  /** Compares this node's access file with those of the quorum's members. */
   private final AccessExchange accessFiles;
+
+  /** Asks the affected nodes whether they object to an operator's change. */
   private final ChangePreflight preflight;
 
   /** The message with which this process introduces itself to other nodes. */
@@ -80,10 +94,13 @@ public final class ClusterNode implements AutoCloseable {
 
   private final NodeQuorum quorum;
 
-  /** Null if this node is not a member of a metadata quorum. */
+  /** This node's Raft server; null if this node is not a member of a metadata quorum. */
   private final @Nullable QuorumMember member;
 
-  /** Null unless this node is in a cluster, but not a member of its metadata quorum. */
+  /**
+   * Fetches the metadata from the quorum's members. Null unless this node is in a cluster, but not
+   * a member of its metadata quorum.
+   */
   private final @Nullable MetadataClient client;
 
   // Null until start()
@@ -167,9 +184,11 @@ public final class ClusterNode implements AutoCloseable {
   }
 
   /**
-   * Tells {@link ClusterIdCheck} what this node knows of its cluster. A node outside the quorum
-   * never counts as founded: it cannot harm the quorum, and learns the cluster's id with the
-   * metadata.
+   * Tells {@link ClusterIdCheck}, which refuses calls between different clusters of the same name,
+   * what this node knows of its cluster. A node is <i>founded</i> if its data directory has been
+   * part of a metadata quorum. A node outside the quorum never counts as founded: it cannot harm
+   * the quorum, and learns the cluster's id with the metadata. A <i>disk</i> is a node id together
+   * with the id of a data directory.
    */
   private final class ClusterIdentity implements ClusterIdCheck.ClusterIdentity {
     @Override
@@ -360,7 +379,8 @@ public final class ClusterNode implements AutoCloseable {
 
   /**
    * Returns why most members of the metadata quorum refuse this node as one of another cluster, or
-   * null. The clients that call this node then mean their cluster, not this node's.
+   * null. The clients that call this node then want the members' cluster, and must not be given the
+   * shard map of this node's.
    */
   public @Nullable String misplacedOrNull() {
     NodeConfig.Cluster cluster = config.cluster();
@@ -416,6 +436,10 @@ public final class ClusterNode implements AutoCloseable {
    * The reasons why a rolling restart must wait for this node, one sentence each; see {@link
    * Readiness}. Empty for a standalone node.
    *
+   * <p>A node normally counts as ready if it cannot catch up until more members are started,
+   * because starting the nodes one by one would otherwise block forever. A member is <i>absent</i>
+   * if no process listens at its address.
+   *
    * @param isStrict true if absent members do not excuse this node from being ready. They never
    *     excuse a node that has lost its disk.
    */
@@ -427,6 +451,7 @@ public final class ClusterNode implements AutoCloseable {
     // A node that calls this one is running, even if this one cannot call it back.
     Set<Integer> absent = network.absent();
     absent.removeAll(router.callers());
+    // A late member is one that began on an empty disk, in a cluster that existed before.
     if (isStrict || (member != null && member.isLate())) {
       absent.clear();
     }

@@ -82,15 +82,25 @@ final class Membership {
   private final @Nullable PeerNetwork network;
   private final Shards shards;
   private final PeriodicTasks upkeep;
+
+  /** Slows the ticks down while the node is idle (it <i>rests</i>), until it is disturbed. */
   private final IdleTimers idleTimers;
   private final FailStop failStop;
   private final NodeThread thread;
+
+  /** True if this node is a member of the metadata quorum, or standalone. */
   private final boolean isVoter;
   private final ClusterMember member;
+
+  /** Checksums of the metadata, which the quorum's members compare through their heartbeats. */
   private final MetadataDigests digests = new MetadataDigests();
+
+  /** The cluster's time, which is the median of the nodes' wall clocks. */
   private final ClusterClock clock =
       new ClusterClock(
           System::currentTimeMillis, () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
+
+  /** Reads the other nodes' clocks for {@link #clock}; null for a standalone node. */
   private final @Nullable ClockExchange clocks;
   private final NodeRegistrar registrar;
   private final AddressBook addresses; // used only by the cluster's thread
@@ -112,12 +122,14 @@ final class Membership {
   // Used only by the cluster's thread
   private ClusterMetadata metadata = ClusterMetadata.empty();
 
+  /** Opens, splits and deletes this node's replicas until they match the metadata. */
   private final ReconcilerDriver reconcilerDriver;
 
   /**
    * @param endpoints addresses of this node: for other nodes (empty if there are none), then for
    *     clients
-   * @param firstStarts as in a {@link Heartbeat}
+   * @param firstStarts the start keys of the shards that this node proposes for a new cluster, which
+   *     it sends in its {@link Heartbeat}
    */
   Membership(
       NodeConfig config,
@@ -219,8 +231,9 @@ final class Membership {
   }
 
   /**
-   * Proposes the in-sync replicas of a shard, batched with other shards' proposals. May be called
-   * from any thread.
+   * Proposes the in-sync replicas of a shard, batched with other shards' proposals. If this node's
+   * own disk is slow, the proposal is first amended to keep the followers whose lag that disk
+   * explains ({@code excuseOrNull}). May be called from any thread.
    */
   void proposeIsr(AlterIsr change) {
     thread.execute(
@@ -270,11 +283,12 @@ final class Membership {
   }
 
   /**
-   * Queues a heartbeat. While the node is idle, one without news waits for the next tick, because
-   * nothing is decided before that.
+   * Queues a heartbeat. While the node is idle, a heartbeat without news, whose sender is healthy
+   * and suspects no other process, waits for the next tick, because nothing is decided before that.
    */
   void onHeartbeat(ProcessId from, HeartbeatMessage message) {
     reports.add(() -> {
+      // Only the controller attaches metadata, for a node that lags or has a sick disk.
       if (message.agreed() != null) {
         quorum.gossip().onController(from.nodeId());
         onGossip(from, message.agreed());
@@ -290,6 +304,7 @@ final class Membership {
     }
   }
 
+  /** Stops the node if most members of the quorum have other metadata at the same version. */
   private void checkDigest(ProcessId from, MetadataDigests.Digest digest) {
     if (digests.isOutvoted(from.nodeId(), digest, quorum.memberIds())) {
       failStop.fail(
@@ -309,10 +324,16 @@ final class Membership {
     reports.add(() -> member.onLinks(from, report));
   }
 
+  /** Queues the metadata that another node has passed on to this one. */
   void onRelayed(ProcessId from, ByteString encoded) {
     report(() -> onGossip(from, encoded));
   }
 
+  /**
+   * Adopts <i>gossip</i>: agreed metadata that came from another node rather than through Raft. It
+   * keeps this node informed while its own Raft server hangs or cannot be reached. An empty value
+   * means that this node already has the sender's version.
+   */
   private void onGossip(ProcessId from, ByteString encoded) {
     try {
       if (!encoded.isEmpty()) {
@@ -336,7 +357,11 @@ final class Membership {
     }
   }
 
-  /** See {@link ClusterMember#onSignOfLife}. */
+  /**
+   * Notes that a replica's message came from this process. That shows that the sender is alive,
+   * even if a busy connection delays its heartbeats. The next tick passes it to {@link
+   * ClusterMember#onSignOfLife}.
+   */
   void onSignOfLife(ProcessId from) {
     heardSinceTick.add(from);
   }
@@ -434,6 +459,11 @@ final class Membership {
 
   // Time
 
+  /**
+   * Handles the queued reports, and advances the time.
+   *
+   * @param ticks the number of ticks for which this call stands; more than 1 while the node is idle
+   */
   private void onTick(int ticks) {
     handleReports();
     if (failStop.hasFailed()) {

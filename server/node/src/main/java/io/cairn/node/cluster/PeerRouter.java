@@ -38,18 +38,33 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Replicas exist before the node joins its cluster. So each destination is attached when it is
  * ready. Until then, messages and events for it are dropped.
+ *
+ * <p>It serves three kinds of caller. The replicas send messages and propose metadata changes
+ * ({@link ReplicaLinks}). The repair of a damaged replica asks other nodes for a copy ({@link
+ * Repairer.Links}). And the network delivers the messages and connection events of other nodes.
  */
 final class PeerRouter implements ReplicaLinks, Repairer.Links, PeerNetwork.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(PeerRouter.class);
 
   private volatile @Nullable PeerNetwork network;
+
+  /** This node's Raft server; stays null if the node is not a member of the metadata quorum. */
   private volatile @Nullable QuorumMember member;
   private volatile @Nullable Shards shards;
+
+  /** Copies stores from other nodes; stays null on a standalone node. */
   private volatile @Nullable SnapshotFetcher fetcher;
+
+  /** Proposes metadata changes, and handles other nodes' heartbeats and failures. */
   private volatile @Nullable Membership membership;
+
+  /** Takes part in transactions over several shards. */
   private volatile @Nullable Commits commits;
 
-  /** Until it is attached, this machine's clock stands in for it. */
+  /**
+   * The cluster's time, which is the median of the nodes' wall clocks. Until it is attached, this
+   * machine's clock stands in for it.
+   */
   private volatile @Nullable ClusterClock clock;
 
   /** The last proposal of each replica here, by shard, so that each is logged once. */
@@ -120,6 +135,7 @@ final class PeerRouter implements ReplicaLinks, Repairer.Links, PeerNetwork.List
     return peers != null && peers.isCongested(to.nodeId());
   }
 
+  /** Sends a message to the replica of another shard, which may be in this process. */
   @Override
   public void sendToShard(int shard, ProcessId to, PeerMessage message) {
     Shards opened = shards;
@@ -200,6 +216,10 @@ final class PeerRouter implements ReplicaLinks, Repairer.Links, PeerNetwork.List
     Invariant.checkPresent(fetcher, "another node leads").fetchForRepair(shard, then);
   }
 
+  /**
+   * Asks other nodes which operations they have of a shard. A standalone node, which has nobody to
+   * ask, answers from its own metadata.
+   */
   @Override
   public void askHistory(int shard, Consumer<@Nullable ReplicaHistory> then) {
     SnapshotFetcher started = fetcher;
@@ -231,6 +251,10 @@ final class PeerRouter implements ReplicaLinks, Repairer.Links, PeerNetwork.List
     tellMembership(started -> started.onHeartbeat(from, heartbeat));
   }
 
+  /**
+   * Passes on a message of another node. It belongs to a transaction, is a probe that measures the
+   * link, or brings newer metadata. Any other message is for a replica.
+   */
   void onMessage(ProcessId from, io.cairn.peer.v1.PeerMessage message) {
     if (message.hasCommit()) {
       Commits started = commits;
@@ -267,7 +291,8 @@ final class PeerRouter implements ReplicaLinks, Repairer.Links, PeerNetwork.List
   @Override
   public void onDisconnected(ProcessId from) {
     callers.remove(from.nodeId());
-    tellMeter(from, LinkMeter::onInterrupted); // before a leader blames its follower
+    // The link's meter learns of the break first, before a leader here blames its follower for it.
+    tellMeter(from, LinkMeter::onInterrupted);
     eachShard(shard -> shard.onDisconnected(from));
     Commits atWork = commits;
     if (atWork != null) {
@@ -307,6 +332,7 @@ final class PeerRouter implements ReplicaLinks, Repairer.Links, PeerNetwork.List
     }
   }
 
+  /** Passes an event to the {@link LinkMeter} that measures the link from this node to the peer. */
   private void tellMeter(ProcessId peer, Consumer<LinkMeter> event) {
     PeerNetwork peers = network;
     if (peers != null) {

@@ -25,11 +25,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Proposes a split of the shards that {@link SplitPlanner} finds too large, and reports those that
- * lack the disk space for it. Used only by the thread that measures them.
+ * lack the disk space for it. Used only by the thread that measures the shards' sizes, which calls
+ * {@link #check} after each measurement.
  */
 final class ShardSizeMonitor {
   private static final Logger LOG = LoggerFactory.getLogger(ShardSizeMonitor.class);
 
+  /** The shortest time between two checks. */
   private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final int nodeId;
@@ -71,11 +73,18 @@ final class ShardSizeMonitor {
     }
   }
 
-  /** See {@link SplitPlanner#problemOrNull}. May be called from any thread. */
+  /**
+   * Returns a sentence about the largest shard that is due for a split but lacks the disk space, if
+   * there is one ({@link SplitPlanner#problemOrNull}). May be called from any thread.
+   */
   List<String> problems() {
     return problems;
   }
 
+  /**
+   * Returns, by shard, the size of the overwritten values that its store keeps between compactions.
+   * They do not make a shard due for a split, because only live data does.
+   */
   private Map<Integer, Long> gatheredBytes() {
     Map<Integer, Long> bytes = new HashMap<>();
     for (Shard shard : shards.held()) {
@@ -88,7 +97,12 @@ final class ShardSizeMonitor {
     return bytes;
   }
 
-  /** A store that still has the files of a split's other part may have to rewrite its own keys. */
+  /**
+   * Estimates the disk space that earlier splits have yet to take. Both parts of a split share the
+   * old files at first, and each marks the other's keys as deleted ({@code clearedBytes}). To get
+   * rid of those keys, a store may have to rewrite its own into new files. The estimate for a store
+   * is the smaller of its size and its cleared bytes, so it is 0 once those keys are gone.
+   */
   private long owedBytes(NodeUsage usage) {
     long bytes = 0;
     for (Shard shard : shards.held()) {
@@ -100,6 +114,11 @@ final class ShardSizeMonitor {
     return bytes;
   }
 
+  /**
+   * Proposes to split a shard at its middle key.
+   *
+   * @param agreed the shard as the metadata describes it
+   */
   private void divide(ClusterMetadata metadata, ShardMetadata agreed, long bytes) {
     Shard shard = shards.openOrNull(agreed.shard());
     try {

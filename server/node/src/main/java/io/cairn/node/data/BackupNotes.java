@@ -32,14 +32,20 @@ import org.slf4j.LoggerFactory;
  * This node's record of its cluster's backups and restores, kept in the file {@code backup-notes}.
  * A <i>note</i> is the newest fact about one <i>subject</i>: the last stored restore point
  * (<i>cut</i>), the restore of one key range, or the id that the cluster had as a standalone node.
- * The nodes exchange their notes, and may merge them in any order, because the note with the
- * highest <i>stamp</i> wins. A finished subject keeps an <i>ended</i> note, as a tombstone.
  *
- * <p>The note of a restore is also its lease. Of overlapping restores, only the one that began last
- * holds its lease, so all nodes agree on the holder even if two began at once.
+ * <p>Each note has a <i>stamp</i>, a logical time that is higher than all stamps that its author
+ * knew. Of two notes about one subject, the higher stamp wins, so the nodes can exchange their
+ * notes and merge them in any order. A finished subject keeps an <i>ended</i> note as a tombstone,
+ * which wins over the older notes that other nodes may still have.
  *
- * <p>Thread-safe, except that one thread at a time calls {@link #save}. Only that waits for the
- * disk.
+ * <p>The note of a restore also records its <i>lease</i>, the right to write its keys. A lease is
+ * named by a random number that the restore command chooses, and 0 stands for none. Of restores
+ * whose keys overlap, only the one that began last holds its lease, so all nodes agree on the
+ * holder even if two began at once. For this comparison the restore inside a note has a second
+ * stamp: the one at which it began, which stays the same when the note changes.
+ *
+ * <p>Thread-safe, except that one thread at a time calls {@link #save}. Only that method waits for
+ * the disk.
  */
 public final class BackupNotes {
   private static final Logger LOG = LoggerFactory.getLogger(BackupNotes.class);
@@ -99,6 +105,10 @@ public final class BackupNotes {
     return notes;
   }
 
+  /**
+   * Merges other notes into this node's. Keeps the newest note of each subject, but of the ended
+   * notes only the newest {@link #MAX_RESTORES}.
+   */
   public synchronized void merge(List<BackupNote> others) {
     List<BackupNote> merged = new ArrayList<>();
     Set<Object> subjects = new HashSet<>();
@@ -137,6 +147,13 @@ public final class BackupNotes {
     return cut.toBuilder().setUnknownFields(UnknownFieldSet.getDefaultInstance());
   }
 
+  /**
+   * Notes that a restore begins, which grants its lease. Returns false if there would be too many
+   * unfinished restores.
+   *
+   * <p>The request's <i>planned stamp</i> is the newest stamp that the restore command saw when it
+   * was planned. If a restore of any of its keys has begun since then, the request changes nothing.
+   */
   private boolean begin(BackupsRequest request) {
     UnfinishedRestore restore = request.getBeginRestore();
     Range range = FeedCursors.range(restore.getKeys());
@@ -172,14 +189,17 @@ public final class BackupNotes {
   private static boolean beganAfter(BackupNote note, long stamp, Range keys) {
     long began = note.getRestore().getStamp();
     if (began == 0 && !note.getEnded()) {
-      began = note.getStamp(); // an older node took the note
+      began = note.getStamp(); // releases before 0.6 did not record when it began
     }
     return note.hasRestore()
         && began > stamp
         && FeedCursors.range(note.getRestore().getKeys()).overlaps(keys);
   }
 
-  /** True if, as far as these notes tell, a restore has this lease and no other has taken over. */
+  /**
+   * True if, as far as these notes tell, an unfinished restore has this lease, and no other restore
+   * of any of its keys began at the same stamp or later.
+   */
   public boolean holds(long lease) {
     List<BackupNote> present = notes;
     for (BackupNote own : present) {
@@ -194,11 +214,17 @@ public final class BackupNotes {
     return false;
   }
 
+  /**
+   * Ends the restores that lie within these keys. A request that names a lease does so only while
+   * that lease is held.
+   */
   private void endRestores(KeyRange keys, long lease) {
     if (lease != 0 && !holds(lease)) {
       return;
     }
-    // Ended notes are dropped in time, which must not revive the leases that they have revoked.
+    // A lease counts as revoked only while the note of a later, overlapping restore exists, and
+    // merge() eventually drops ended notes. So first erase the revoked leases from their own notes,
+    // or they would become valid again.
     for (BackupNote note : notes) {
       long granted = note.getRestore().getLease();
       if (granted != 0 && !note.getEnded() && !holds(granted)) {

@@ -17,10 +17,16 @@ import java.util.Base64;
 import java.util.List;
 
 /**
- * A file that keeps operations after they were cut off from a shard's log. Another node now leads
- * without them. Some may have been acknowledged: as EVENTUAL, or see {@link InDoubtReports}. If an
- * operation was offered to the new leader to be written again, a later line reports the outcome.
- * The node appends one JSON object a line, fsyncs the file, and never reads it:
+ * A file that keeps, for the operator, the operations that were <i>cut off</i> (truncated) from a
+ * shard's log because a new leader does not have them. Some may have been acknowledged. An EVENTUAL
+ * write is acknowledged before it is replicated, and a leader that was forced, or that runs on an
+ * old copy of its disk, may lack even STRONG writes ({@link InDoubtReports}).
+ *
+ * <p>The replica may <i>offer</i> such an operation to the new leader, to be written again. A later
+ * line with the same offset and epoch then reports the outcome: {@code PLACED} if the leader has
+ * committed the operation again, or {@code SUPERSEDED} if its key has a newer value.
+ *
+ * <p>The node appends one JSON object per line, fsyncs the file, and never reads it:
  *
  * <pre>
  *   {"offset":17,"epoch":3,"timestamp":1700000000000,"operation":"PUT","key_base64":"…","value_base64":"…"}
@@ -29,6 +35,10 @@ import java.util.List;
  */
 public record CutOffFile(Path path) {
 
+  /**
+   * Appends a line for each operation of the records, except for no-ops, clock readings and system
+   * operations.
+   */
   public void append(List<LogRecord> records) throws IOException {
     StringBuilder lines = new StringBuilder();
     OperationCursor cursor = new OperationCursor();

@@ -23,9 +23,14 @@ import org.slf4j.LoggerFactory;
 /**
  * Preserves the log and the store of a closed, damaged replica before they are replaced or deleted.
  * They may be the last copy of acknowledged writes, if a leader was elected without those writes.
- * So they are moved to a folder of their own (<i>set aside</i>), unless {@link DamagedReplicaState}
- * shows that the replica which takes over (the <i>successor</i>) lacks no such write (invariant
- * I16).
+ * So they are moved to a folder of their own (<i>set aside</i>), unless the replica that takes over
+ * (the <i>successor</i>) is known to have every acknowledged write (invariant I16).
+ *
+ * <p>This class reconstructs the replica's <i>history</i>, the end offset of each of its epochs,
+ * from the files that can still be read. {@link DamagedReplicaState} compares it with the
+ * successor's. Records that the successor lacks, but that were not acknowledged as far as is known,
+ * are <i>leftovers</i>, as after any failover. They are no reason to keep the files, and the caller
+ * saves them in the {@link CutOffFile}, the operator's list of truncated writes.
  *
  * <pre>
  *   shards/N.set-aside     while it is filled; after a crash the next attempt continues
@@ -59,8 +64,10 @@ public final class DamagedReplica {
   public record Saved(long firstOffset, long lastEpoch, long endOffset) {}
 
   /**
-   * @param applied a committed record of the replica. It names an epoch even if the log is lost.
-   * @param saved the uncommitted records that the replica has saved when it stopped, or null
+   * @param applied the replica's commit mark: the epoch and end offset of a record that is known to
+   *     be committed. It is kept outside the log, so it names an epoch even if the log is lost.
+   * @param saved the uncommitted records that the replica wrote to the {@link CutOffFile} when it
+   *     stopped, or null
    */
   public DamagedReplica(
       DataDirectory directory, int shard, CommitMark applied, @Nullable Saved saved) {
@@ -77,7 +84,7 @@ public final class DamagedReplica {
    * Moves log and store out of the shard's folder, unless the successor has all their acknowledged
    * writes.
    *
-   * @return the unconfirmed records that the caller must save before it deletes the log
+   * @return the leftovers, which the caller must save before it deletes the log
    */
   public List<LogRecord> maybeSetAside(ReplicaHistory successor) throws IOException {
     if (Files.exists(draft)) {
@@ -92,10 +99,15 @@ public final class DamagedReplica {
     return leftovers;
   }
 
-  /** See {@link DamagedReplicaState#leftoversOrNull}. */
+  /**
+   * Returns the leftovers, or null if the files must be kept: the successor may lack acknowledged
+   * writes, the histories have diverged, or the files cannot be examined.
+   */
   public @Nullable List<LogRecord> leftoversOrNull(ReplicaHistory successor) {
     try {
-      // The start has restored what the journal had for this log, and other logs write it now.
+      // The node's shared journal is left out, by naming a directory that does not exist. Its
+      // records for this log were restored when the node started, and the other logs are writing to
+      // it now.
       LogSalvager logged = LogSalvager.survey(log, log.resolveSibling(DataDirectory.JOURNAL));
       // After a divergence, epochs with the same number need not have the same records.
       return DIVERGED.equals(directory.shards().damageOrNull(shard))
@@ -112,13 +124,16 @@ public final class DamagedReplica {
       throws IOException {
     long epoch = Math.max(logged.lastEpoch(), applied.epoch());
     Map<Long, Long> ends = new TreeMap<>(logged.epochEnds());
-    // The mark may be from a log that a snapshot has replaced since.
+    // The commit mark may be from a log that a snapshot has replaced since. It counts only if it is
+    // of the newest epoch, or if this log has the mark's epoch up to the mark's offset.
     boolean isMarked =
         applied.epoch() == epoch || applied.endOffset() <= ends.getOrDefault(applied.epoch(), 0L);
     long committed = Math.max(directory.shards().noted(shard), storedOffset(logged));
     committed = Math.max(committed, isMarked ? applied.endOffset() : 0);
     long end = logged.endOffset();
-    // The file of cut-off writes is no place for those that may have been acknowledged.
+    // A tail that is already in the CutOffFile need not be examined, so the log counts as ending
+    // before it. That does not hold if a later leader was forced or may have run on an old copy of
+    // its disk (a "doubtful" epoch), because the tail may then have been acknowledged.
     if (saved != null
         && successor.doubtfulEpoch() <= epoch
         && saved.lastEpoch >= epoch
@@ -138,7 +153,9 @@ public final class DamagedReplica {
   }
 
   /**
-   * Returns the store's applied offset, or 0 if it is unreadable or the log makes it irrelevant.
+   * Returns the store's applied offset, below which everything is committed. If the store is
+   * damaged, the offset is salvaged from its files, but only if the end of the log is unknown or 0.
+   * Otherwise, or if the salvage finds nothing, returns 0.
    */
   private long storedOffset(LogSalvager remains) throws IOException {
     try {

@@ -13,16 +13,22 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides whether to retry failed work on a shard's files: always if {@link DiskErrors} finds the
- * disk full, and otherwise once. Thread-safe; each call may wait for the disk.
+ * Decides whether an I/O failure on a shard's files is treated as a full disk, so that the work is
+ * retried later. That is always the case if the error says so, or if {@link DiskErrors} finds the
+ * disk full now.
+ *
+ * <p>Otherwise the disk may still have been full at the time of the error, and space may have been
+ * freed since. So each shard has one such failure <i>forgiven</i>, which means that it is retried
+ * too. A further failure within ten minutes is not. Thread-safe; each call may wait for the disk.
  */
 public final class DiskFullPolicy {
   /**
-   * A disk with less free space counts as full, because the work that filled it may have deleted
-   * this much again when it failed.
+   * A disk with less free space counts as full. Work that fills the disk may delete its files when
+   * it fails, so some space can be free again by the time of the check.
    */
   private static final long MIN_BYTES = 64 << 20;
 
+  /** After a forgiven failure, the time until the same shard has another one forgiven. */
   private static final long FORGIVEN_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private final Path directory;
@@ -32,6 +38,7 @@ public final class DiskFullPolicy {
   /** The last failure of each shard that was retried although the disk had free space. */
   private final Map<Integer, Forgiven> forgiven = new ConcurrentHashMap<>();
 
+  /** The last result of {@link #lacksInodes}. */
   private volatile boolean lackedInodes;
 
   public DiskFullPolicy(Path directory) {
@@ -39,8 +46,8 @@ public final class DiskFullPolicy {
   }
 
   /**
-   * True if a shard's files could not be made for want of space or inodes, so that the work may
-   * succeed later. Space may have been freed since the error, so a shard's first error counts, too.
+   * True if the work failed for lack of space or inodes, or if its failure is forgiven, so that the
+   * work should be retried.
    */
   public boolean isOutOfSpace(int shard, Throwable failed) {
     List<Throwable> causes = Throwables.getCausalChain(failed);
@@ -73,7 +80,12 @@ public final class DiskFullPolicy {
   }
 
   /**
-   * @param isSuspected true if something has failed, so that a few inodes may be too few
+   * True if the file system has run out of inodes, which is tested by creating directories.
+   * Normally one free inode is enough. After a failure, and for as long as a shortage lasts, there
+   * must be enough for a new shard, because a failed attempt to create a shard may have freed a few
+   * again.
+   *
+   * @param isSuspected true if work on a shard's files has failed
    */
   public boolean lacksInodes(boolean isSuspected) {
     boolean lacks =

@@ -14,8 +14,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the {@link ReplicaHistory} of each shard beyond its log, so that a replica that returns
- * after any absence can be compared with it. Thread-safe.
+ * Saves the <i>history</i> of each shard ({@link ReplicaHistory}): the offset at which each of its
+ * epochs ended. Before a replica's files are deleted or replaced, the node compares their history
+ * with that of the replica that takes over, to find out whether writes would be lost. A log forgets
+ * its old epochs when it is trimmed. These files keep them, so that the comparison also works for a
+ * replica that returns after a long absence. Thread-safe.
  *
  * <pre>
  *   shards/N/epochs   written before the log is trimmed, and when a snapshot replaces the log
@@ -30,7 +33,10 @@ public final class HistoryFiles {
   private final ShardFolders shards;
   private final Path merged;
 
-  /** The histories that could not be written, for example because the disk is full. */
+  /**
+   * The histories that could not be written, for example because the disk is full, by file. They
+   * are read in place of the file until a later save succeeds.
+   */
   private final Map<Path, ReplicaHistory> unwritten = new ConcurrentHashMap<>();
 
   HistoryFiles(Path directory, ShardFolders shards) {
@@ -38,10 +44,14 @@ public final class HistoryFiles {
     merged = directory.resolve("merged-epochs");
   }
 
-  /** Returns the history of an open log, with the epochs that were trimmed from it. */
+  /**
+   * Returns the whole history of an open log: the saved epochs, continued by those that the log
+   * still has.
+   */
   public ReplicaHistory of(int shard, ReplicaLog log) {
-    ReplicaHistory logged =
-        ReplicaHistory.of(log); // first, because a trim may move epochs into the file
+    // The log is read before the file. In the other order, a concurrent trim could move an epoch
+    // from the log into the file between the two reads, and neither read would find it.
+    ReplicaHistory logged = ReplicaHistory.of(log);
     return saved(shard).continuedBy(logged);
   }
 
@@ -66,7 +76,7 @@ public final class HistoryFiles {
     }
   }
 
-  /** Returns true if the history is on disk. */
+  /** Saves a history. Returns false if it could not be written, and is kept in memory instead. */
   public boolean save(int shard, ReplicaHistory history) {
     try {
       CheckedText.write(file(shard), history.toText());
@@ -84,7 +94,12 @@ public final class HistoryFiles {
     unwritten.remove(file(shard));
   }
 
-  /** Saves the history of a shard that was merged, and deletes those that nobody can ask for. */
+  /**
+   * Saves the history of a shard that was merged into its neighbour, and deletes the histories of
+   * the merged shards that the metadata has forgotten.
+   *
+   * @param former lists the merged shards that the metadata still remembers
+   */
   public synchronized void saveMerged(int shard, ReplicaHistory history, FormerShards former) {
     try {
       DurableFiles.createDirectory(merged);

@@ -9,9 +9,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The two files that store a directory's {@link NodeIdentity}. The identity cannot be recovered
- * from other nodes, so there is a copy. The copy is written first, and read only if the original is
- * damaged.
+ * The two files that store a data directory's {@link NodeIdentity}: {@code node.properties} (the
+ * original) and {@code node.properties.copy}. The identity cannot be recovered from other nodes, so
+ * there is a copy. The copy is written first, and read only if the original is missing or damaged.
+ *
+ * <p>Both files begin with a checksum. Earlier releases of Cairn wrote only the original, and
+ * without a checksum.
  */
 final class IdentityFile {
   private static final Logger LOG = LoggerFactory.getLogger(IdentityFile.class);
@@ -37,7 +40,11 @@ final class IdentityFile {
     }
   }
 
-  /** Garbage has no checksum, like the file of an earlier release. But it has no store id. */
+  /**
+   * Returns the text of a file, and throws if it is damaged. A file without a checksum must be
+   * accepted, because an earlier release may have written it. But garbage has no checksum either,
+   * so the text must also contain a property that an identity has.
+   */
   private static String whole(Path file) throws IOException {
     String text = CheckedText.read(file);
     if (!text.contains("format-version=") && !text.contains("store-id=")) {
@@ -46,7 +53,10 @@ final class IdentityFile {
     return text;
   }
 
-  /** True if an earlier release, which keeps no copies of files, has written the original. */
+  /**
+   * True if the original is intact and has no checksum, which shows that an earlier release wrote
+   * it. Such a release does not maintain the copy of this file, or of any other.
+   */
   static boolean isOfEarlierRelease(Path directory) {
     Path file = directory.resolve(DirectoryFormat.IDENTITY);
     try {
@@ -61,7 +71,10 @@ final class IdentityFile {
     CheckedText.write(directory.resolve(DirectoryFormat.IDENTITY), text);
   }
 
-  /** Makes both files sound. The text stays, because earlier releases may need further lines. */
+  /**
+   * Rewrites each of the two files if it is missing, damaged or out of date, or has no checksum.
+   * The text is kept as it was read, because it may have lines that only earlier releases need.
+   */
   static void mend(Path directory) throws IOException {
     String text = read(directory);
     for (Path file :

@@ -14,30 +14,45 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells the operator about writes that may have been acknowledged, and were cut off from a log.
- * While the shard lacks any of them, a file {@code cut-off/shard-N-EPOCH-OFFSET.in-doubt} holds the
- * report, so that it survives a restart. The reports are also kept in memory, because the status
- * must answer while the disk hangs. Thread-safe.
+ * Tells the operator about writes <i>in doubt</i>: writes that were truncated (<i>cut off</i>) from
+ * a log although they may have been acknowledged. That happens if a leader was forced, or may have
+ * run on an old copy of its disk. The replica offers such writes to the new leader, which writes
+ * them again unless their keys have been overwritten.
+ *
+ * <p>There is one report for each truncation. It is <i>open</i> while any of its writes is missing,
+ * that is, neither written again nor overwritten. Otherwise it is <i>settled</i>. An open report is
+ * kept in a file {@code cut-off/shard-N-EPOCH-OFFSET.in-doubt}, so that it survives a restart, and
+ * the operator dismisses it by removing that file. The reports are also kept in memory, because the
+ * node's status must be available while the disk hangs. Thread-safe.
  */
 public final class InDoubtReports {
   private static final Logger LOG = LoggerFactory.getLogger(InDoubtReports.class);
   private static final String SUFFIX = ".in-doubt";
+  /** How long a settled report is still shown. */
   private static final long MENTIONED_NANOS = Duration.ofDays(1).toNanos();
 
   private record Settled(String sentence, long atNanos) {}
 
   private final Path folder;
+  /** The text of each open report, by its file. */
   private final Map<Path, String> open = new ConcurrentSkipListMap<>();
   private final Map<Path, Settled> settled = new ConcurrentSkipListMap<>();
 
-  /** The report that could not be written, and that the operator therefore cannot remove. */
+  /**
+   * The last report, if its file could not be written; otherwise empty. It is kept apart from
+   * {@link #open}, where {@link #refresh} would take the missing file for a dismissal.
+   */
   private volatile List<String> unwritten = List.of();
 
   InDoubtReports(Path folder) {
     this.folder = folder;
   }
 
-  /** Replaces an earlier report about the same writes. Waits for the disk. */
+  /**
+   * Records a report, in place of an earlier one about the same truncation. Waits for the disk.
+   *
+   * @param writes the file that lists the truncated writes, to which the report refers
+   */
   public synchronized void report(int shard, Effect.InDoubt doubt, CutOffFile writes)
       throws IOException {
     Path file =
@@ -82,7 +97,10 @@ public final class InDoubtReports {
     unwritten = List.of();
   }
 
-  /** Lists the files again. Waits for the disk. */
+  /**
+   * Reads the reports of an earlier process, and forgets those whose files the operator has
+   * removed. Waits for the disk.
+   */
   public synchronized void refresh() {
     String[] names = folder.toFile().list((_, name) -> name.endsWith(SUFFIX));
     List<Path> files = names == null ? List.of() : Stream.of(names).map(folder::resolve).toList();
@@ -98,12 +116,12 @@ public final class InDoubtReports {
     }
   }
 
-  /** Returns one report for each cut whose writes a shard still lacks. */
+  /** Returns the open reports. */
   public List<String> problems() {
     return Stream.concat(open.values().stream(), unwritten.stream()).toList();
   }
 
-  /** Returns one report for each cut of the last day whose writes are all accounted for. */
+  /** Returns the reports that were settled within the last day. */
   public List<String> settled() {
     settled.values().removeIf(report -> System.nanoTime() - report.atNanos > MENTIONED_NANOS);
     return settled.values().stream().map(Settled::sentence).toList();

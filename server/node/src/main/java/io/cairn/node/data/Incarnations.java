@@ -19,14 +19,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The process starts on a data directory, each with a random number (its incarnation). They
- * distinguish the directory from an older copy of itself, which lacks the later starts.
+ * The list of all starts of a node on its data directory. Each start draws a random number, its
+ * <i>incarnation</i>. The cluster remembers the newest start of each node, so it can recognise a
+ * directory that was restored from an older copy: that start is missing from the list.
  *
- * <p>They are kept in two files, and a start counts if either has it. Damage cannot make an old
- * copy pass: it would have to produce the 63 random bits of a later start.
+ * <p>The list is kept in two files, {@code starts} and {@code starts.copy}, and a start counts if
+ * either has it. They need no checksum: to make an old directory look current, damage would have to
+ * produce the random number of a later start.
  *
- * @param current number of this process's start, which no other start has
- * @param earlier numbers of all starts before it
+ * @param current the incarnation of this process, which no other start has
+ * @param earlier the incarnations of all starts before it
  */
 record Incarnations(long current, Set<Long> earlier) {
   private static final Logger LOG = LoggerFactory.getLogger(Incarnations.class);
@@ -38,7 +40,9 @@ record Incarnations(long current, Set<Long> earlier) {
   static Incarnations next(Path directory) throws IOException {
     Set<Long> earlier = new LinkedHashSet<>();
     IOException unreadable = null;
-    // An earlier release's directory may have been put back over this one, which leaves the copy.
+    // Earlier releases write no starts.copy. If a backup of such a directory was restored over this
+    // one, the newer starts.copy is still there, and would hide that the data is old. So that file
+    // is ignored if an earlier release wrote the directory's identity.
     for (String name :
         IdentityFile.isOfEarlierRelease(directory) ? List.of(FILE) : List.of(FILE, COPY)) {
       try {
@@ -53,13 +57,18 @@ record Incarnations(long current, Set<Long> earlier) {
     if (unreadable != null && earlier.isEmpty()) {
       throw unreadable;
     }
+    // Release 0.1 numbered its starts 1, 2, 3 and so on, and saved only their count.
     FirstDirectory.incarnations(textOf(directory.resolve(FirstDirectory.START_COUNT)))
         .forEach(earlier::add);
     return new Incarnations(
         new SecureRandom().nextLong() >>> 1 | 1, Collections.unmodifiableSet(earlier));
   }
 
-  /** True if the last start was by a release that keeps no copy of the starts. */
+  /**
+   * True if the last start was by an earlier release, which does not write {@code starts.copy}.
+   * Either that release has written the directory's identity, or {@code starts} continues beyond
+   * the copy. This release writes the copy first, so a crash cannot leave the copy shorter.
+   */
   static boolean lastWasOfEarlierRelease(Path directory) {
     try {
       String copy = textOf(directory.resolve(COPY));

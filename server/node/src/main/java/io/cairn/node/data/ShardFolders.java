@@ -28,9 +28,11 @@ import org.slf4j.LoggerFactory;
  * Creates, checks and deletes the folders of a node's shards. A split creates a folder, and a
  * deletion removes it, by one atomic rename.
  *
- * <p>The list of shards and their committed end offsets ({@link CommittedEnds}) is kept outside the
- * folders. It reveals a folder that is missing, was emptied, or was restored from an older copy,
- * before the node serves less than it has acknowledged.
+ * <p>Two checks keep a node from serving less than it has acknowledged. Each folder names its
+ * <i>owner</i> by the <i>store id</i>, the random id of the data directory, which reveals a folder
+ * from elsewhere. And a <i>list</i> of the shards with their committed end offsets ({@link
+ * CommittedEnds}) is kept outside the folders. It reveals a folder that is missing, was emptied, or
+ * was restored from an older copy.
  *
  * <pre>
  *   shards/N/owner        the store id of the data directory to which the folder belongs
@@ -53,6 +55,7 @@ public final class ShardFolders {
 
   private final Path directory;
   private final String storeId;
+  /** The list of shards. Guarded by this. */
   private final CommittedEnds ends;
 
   /** The shards that have a folder, or should have one. Read without the lock. */
@@ -64,6 +67,7 @@ public final class ShardFolders {
   /** Folders that still have files to delete. */
   private final Deque<Path> deleted = new ArrayDeque<>();
 
+  /** True if a failure to delete has been logged, so that it is not logged at each attempt. */
   private boolean hasWarned;
 
   /** Fills the folder of a new shard. */
@@ -71,7 +75,11 @@ public final class ShardFolders {
     void writeTo(Path folder) throws IOException;
   }
 
-  /** Finds the folders. Changes nothing. */
+  /**
+   * Finds the shards: those in the list, and those that have an unlisted folder, provided that this
+   * data directory owns the folder or the list is lost. The remains of unfinished splits and
+   * deletions are queued for {@link #deleteMore}. Changes nothing on the disk.
+   */
   ShardFolders(Path directory, String storeId) throws IOException {
     this.directory = directory;
     this.storeId = storeId;
@@ -86,7 +94,7 @@ public final class ShardFolders {
       if (name.endsWith(DELETED) || name.endsWith(NEW)) {
         deleted.add(folder);
         if (name.endsWith(DELETED) && Files.notExists(folder(shard))) {
-          ends.remove(shard);
+          ends.remove(shard); // the node may have stopped after the rename, with the old list
         }
       } else if (folder.equals(folder(shard))
           && !ends.shards().contains(shard)
@@ -102,9 +110,14 @@ public final class ShardFolders {
     return ends.wasRead();
   }
 
-  /** Requires this shard's folder to exist, although the list of shards is lost. */
+  /**
+   * Declares that a shard must have data here, although the list of shards is lost. If its folder
+   * is missing or has neither log nor store, the shard is put on the list, so that {@link #inspect}
+   * reports the loss.
+   */
   synchronized void expect(int shard) {
-    // A folder of release 0.1 has data, but no owner.
+    // A folder with data stays off the list. Release 0.1 wrote no owner, and a listed folder
+    // without an owner would count as missing.
     if (numbers.add(shard)
         || (Files.notExists(log(shard)) && Files.notExists(folder(shard).resolve("store")))) {
       ends.put(shard, 0);
@@ -126,7 +139,8 @@ public final class ShardFolders {
   }
 
   /**
-   * Checks a shard's folder. Call it before anything in the folder is opened.
+   * Checks a shard's folder. For a new shard, creates the folder and adds the shard to the list.
+   * Call it before anything in the folder is opened.
    *
    * @throws NodeStartException if it is not the folder that this data directory had
    */
@@ -137,7 +151,7 @@ public final class ShardFolders {
       DurableFiles.write(folder(shard).resolve(OWNER), storeId + "\n");
     }
     if (!ends.shards().contains(shard)) {
-      DurableFiles.fsyncDirectory(directory.resolve("shards")); // an earlier attempt may not have
+      DurableFiles.fsyncDirectory(directory.resolve("shards")); // in case an attempt skipped it
       note(shard, 0);
     }
   }
@@ -174,7 +188,8 @@ public final class ShardFolders {
    * because it could have the last replica of another cluster. Changes nothing, and returns the
    * {@link #ownerText}.
    *
-   * @param refusesMissing true to throw also if a folder that held data is missing or has no owner
+   * @param refusesMissing true to throw also if the folder of a listed shard is missing or has no
+   *     owner, unless it holds a complete snapshot that will replace its data
    */
   synchronized String inspect(int shard, boolean refusesMissing) throws IOException {
     String text = ownerText(shard);
@@ -208,8 +223,8 @@ public final class ShardFolders {
   }
 
   /**
-   * Returns the failure for a damaged folder. Its cause makes a node of a cluster copy the shard
-   * from its leader. Only a standalone node stops.
+   * Returns the failure for a damaged folder. It has a corrupted log as its cause, to which a node
+   * of a cluster responds by copying the shard from its leader. Only a standalone node stops.
    */
   private static NodeStartException damage(String finding, String cure) {
     return new NodeStartException(
@@ -252,7 +267,8 @@ public final class ShardFolders {
       DurableFiles.write(draft.resolve(OWNER), storeId + "\n");
       DurableFiles.move(draft, folder(shard));
     } finally {
-      DurableFiles.delete(draft); // its links would keep the space of the parent's files
+      // The draft of a split has hard links, which would keep the old shard's files on the disk.
+      DurableFiles.delete(draft);
     }
   }
 
@@ -312,6 +328,10 @@ public final class ShardFolders {
     }
   }
 
+  /**
+   * If the shard's folder is to be deleted, renames it for {@link #deleteMore}, and then takes the
+   * shard off the list.
+   */
   private void finishDeletion(int shard) throws IOException {
     if (!awaitingRename.contains(shard)) {
       return;
@@ -344,7 +364,9 @@ public final class ShardFolders {
         deleted.add(
             folder); // moved to the end, so that a folder that cannot be deleted delays no other
         if (deleteSomeIn(folder)) {
-          ends.write(); // until then the empty folder shows that the shard is not missing
+          // While the saved list names the shard, only this folder shows that the shard was
+          // deleted on purpose. So the list is written before the folder disappears.
+          ends.write();
           DurableFiles.delete(folder);
           deleted.remove(folder);
         }

@@ -20,12 +20,20 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens change feeds on this node's shards through {@link FeedResolver}, and converts its results
- * to messages. Thread-safe.
+ * Finds out where a watch begins or resumes in this node's shards, or why it must be refused.
+ * {@link FeedResolver} has the rules. This class gives it the node's metadata and replicas, and
+ * converts cursors and refusals to what the client gets. Thread-safe.
  */
 final class FeedOpener {
 
-  /** An answer, and the count of splits and merges for which it holds. */
+  /**
+   * The outcome of {@link #open(WatchRequest)}.
+   *
+   * @param opening a feed for each watched shard, or the refusal
+   * @param keyChanges a counter that grows with each split or merge, from the metadata that was
+   *     used. A cursor carries it, so that a node with older metadata knows that it cannot judge
+   *     the cursor yet.
+   */
   record Result(FeedOpenResult opening, int keyChanges) {}
 
   private final Shards shards;
@@ -43,12 +51,17 @@ final class FeedOpener {
     return shards.table().metadata();
   }
 
-  /** Reads logs, so it must not run on an event loop. */
+  /**
+   * Resolves a watch request. Reads logs, so it must not run on an event loop.
+   *
+   * <p>The resolver needs metadata that has every split and merge that it meets in a log. So the
+   * work is repeated if a shard was split or merged meanwhile.
+   */
   Result open(WatchRequest request) {
     while (true) {
       ClusterMetadata metadata = metadata();
       FeedOpenResult opening = open(request, metadata);
-      if (metadata.keyChanges() == metadata().keyChanges()) { // or a log may have known more
+      if (metadata.keyChanges() == metadata().keyChanges()) {
         return new Result(opening, metadata.keyChanges());
       }
     }
@@ -85,10 +98,20 @@ final class FeedOpener {
         : shard.feedSourceOrNull();
   }
 
+  /**
+   * Encodes the cursor from which a client can resume.
+   *
+   * @param keyChanges the counter of splits and merges; see {@link Result}
+   * @param places the position that the watch has reached in each shard
+   */
   ByteString cursor(int keyChanges, List<FeedPosition> places) {
     return FeedCursors.write(clusterId, new Cursor(keyChanges, places));
   }
 
+  /**
+   * Converts a refusal to the client's error. Unless the error is {@code NOT_SERVING}, it names the
+   * shard concerned, if any, and where that shard's log begins, if it is served here.
+   */
   FailureStatus status(FeedRefusal refusal) {
     Failure failure =
         switch (refusal.reason()) {

@@ -10,18 +10,25 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A change feed that the {@link Relay} gathers from the nodes that have the shards. It continues
- * through splits, merges, moves and failovers.
+ * A watch that this node cannot serve from its own replicas. It opens the same watch through the
+ * {@link Relay}, the Java client's router, and passes the messages on to its own client. The relay
+ * reads from the nodes that have the shards, and continues through splits, merges, moves and
+ * failovers.
+ *
+ * <p>{@link OpenFeed} runs the work in short tasks, called <i>turns</i>, which never overlap. If
+ * the client <i>stalls</i>, that is, stops reading for a second, the relay's watch is closed to
+ * free its memory. It is opened again at the last cursor when the client reads on.
  */
 final class ForwardedFeed extends OpenFeed {
 
   private final Relay relay;
   private final WatchRequest request;
 
-  /** Null before the first turn, and while the client stalls. */
+  /** The relay's watch. Null before the first turn, and while the client stalls. */
   private volatile Relay.@Nullable Feed source;
 
   // Used only in turns
+  /** True once the relay's watch can miss no later change, and its first cursor has been sent. */
   private boolean hasBegun;
 
   ForwardedFeed(Relay relay, WatchRequest request, WatchCaller caller, Feeds all, Answers answers) {
@@ -40,6 +47,11 @@ final class ForwardedFeed extends OpenFeed {
     }
   }
 
+  /**
+   * Passes waiting messages on, while the client takes them and the memory budget of all watches
+   * has room. If the budget is full, the next tick tries again. Returns true if more messages may
+   * be waiting.
+   */
   private boolean pass() {
     Relay.Feed feed = source;
     if (feed == null) {
@@ -62,6 +74,8 @@ final class ForwardedFeed extends OpenFeed {
       wantsTick = !all.hasRoom();
       WatchResponse message = wantsTick ? null : feed.pollOrNull();
       more = message != null;
+      // A message without changes is worth sending only if it tells the client that the initial
+      // copy of the existing keys has begun or ended.
       if (message != null
           && (message.getChangesCount() > 0 || message.getCopying() != toldCopying)) {
         send(message);
@@ -73,6 +87,7 @@ final class ForwardedFeed extends OpenFeed {
     return more;
   }
 
+  /** Sends a message that has no changes, only the current cursor. */
   private void sendCursor(Relay.Feed feed) {
     send(feed.heartbeat(answers.header(List.of())));
   }
@@ -100,6 +115,9 @@ final class ForwardedFeed extends OpenFeed {
     }
   }
 
+  /**
+   * Returns 0, because the lag counts only what a feed has yet to read in this node's logs itself.
+   */
   @Override
   long lag() {
     return 0;

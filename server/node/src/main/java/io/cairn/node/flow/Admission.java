@@ -14,9 +14,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Admission control: the node's budget for the bytes of requests and responses in flight ({@code
  * limits.max-in-flight}). A call that does not fit is refused, which bounds all queues that
- * requests pass through. A call that returns values holds its {@link Share} until the answer has
- * been sent. Other writes hold their bytes until they are answered. A shutdown closes the budget,
- * and waits until all bytes are returned. Thread-safe.
+ * requests pass through. A call that returns values holds its bytes, as a {@link Share}, until the
+ * answer has been sent. A write that returns none holds them until it is answered. A shutdown
+ * closes the budget, and waits until all bytes are returned. Thread-safe.
+ *
+ * <p>Clients that stop reading their results could fill the budget, and lock all others out. So the
+ * limit is raised by the size of these <i>unread results</i>, up to twice its usual size if the
+ * heap has room. If there are more, the streams that have been idle the longest are <i>evicted</i>:
+ * they are ended, which frees their bytes.
  */
 public final class Admission {
   /**
@@ -26,8 +31,8 @@ public final class Admission {
   public static final int CALL_BYTES = 512;
 
   /**
-   * If the heap has no room beyond the limit, unread results may keep the limit divided by this
-   * number.
+   * Even if the heap has no room to raise the limit, unread results may take a quarter of the limit
+   * before streams are evicted.
    */
   private static final int KEPT_PARTS = 4;
 
@@ -36,12 +41,14 @@ public final class Admission {
     long heldBytes();
   }
 
+  /** Counts the bytes in flight, and knows how many the heap allows at present. */
   private final Account heap;
 
   /** Opens once the budget is closed and no bytes are in flight. */
   private final CountDownLatch empty = new CountDownLatch(1);
 
   private final List<Collection<? extends Results>> streams = new CopyOnWriteArrayList<>();
+  /** The amount by which unread results raise the limit, as of the last {@link #onTick}. */
   private volatile long unreadBytes;
   private volatile boolean closed;
 
@@ -67,7 +74,10 @@ public final class Admission {
     return heap.tryTake(bytes, unreadBytes);
   }
 
-  /** Like {@link #tryTake}, with three times the usual maximum; see {@link Share#tryCover}. */
+  /**
+   * Like {@link #tryTake}, but up to three times the usual maximum. It is for the answer to a write
+   * that has been applied, which its client should get even if the budget is used up.
+   */
   boolean tryOverdraw(long bytes) {
     return heap.tryTake(bytes, 2 * mostBytes());
   }
@@ -92,9 +102,9 @@ public final class Admission {
   }
 
   /**
-   * Keeps results that their clients do not read from displacing other calls. Their bytes are added
-   * to the limit, up to twice its size if the heap has room. Beyond that, the idlest streams are
-   * evicted. Only one thread may call it.
+   * Measures the unread results, raises the limit by their size, and evicts idle streams if there
+   * are too many. For example, with a limit of 64 MiB and enough heap, unread results may take
+   * another 64 MiB. Only one thread may call it.
    */
   public void onTick(long nowNanos) {
     Map<Results, Long> unread = new HashMap<>();
@@ -108,6 +118,7 @@ public final class Admission {
     }
     long keptBytes = unread.values().stream().mapToLong(Long::longValue).sum();
     unreadBytes = Math.min(keptBytes, mostBytes());
+    // Unread results may take as much as the heap allows the limit to be raised.
     long allowedBytes = Math.max(heap.limit(mostBytes()) - limitBytes(), limitBytes() / KEPT_PARTS);
     while (keptBytes > allowedBytes) {
       Results idlest = Holder.idlestOrNull(unread.keySet(), nowNanos);

@@ -56,6 +56,10 @@ public final class HeapAccount {
     return accounts[use.ordinal()];
   }
 
+  /**
+   * Returns what the other kinds of work leave for this one. Each of them counts with what it uses,
+   * but at least with its guaranteed reserve.
+   */
   private long leftFor(Use use) {
     long leftBytes = totalBytes;
     for (Account other : accounts) {
@@ -68,7 +72,11 @@ public final class HeapAccount {
     of(Use.SHARDS).used().set(count * HeapBudget.SHARD_BYTES);
   }
 
-  /** True if the shards have grown into what watches hold, so that waiting does not help. */
+  /**
+   * True if a watch must be ended to make room. The overhead of a new shard is never refused, so
+   * shards and watches together can come to exceed the heap that is not reserved for other work.
+   * Waiting would not help then, because both keep their memory for as long as they are open.
+   */
   public boolean displacesWatches() {
     Account watches = of(Use.WATCHES);
     long unreservedBytes = totalBytes - Arrays.stream(accounts).mapToLong(Account::reserved).sum();

@@ -5,9 +5,13 @@ import io.cairn.replication.core.replica.NodeBudget;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Divides the Java heap: computes the maximum and the guaranteed reserve of each kind of work in
- * the {@link HeapAccount}, and the sizes of the few caches outside that account. Most sizes are
- * fractions of the heap. A setting can lower a size, but not raise it.
+ * Divides the Java heap. Most of it forms one pool, the <i>account</i> ({@link HeapAccount}), which
+ * all kinds of work share. Each kind has a guaranteed <i>reserve</i> and a <i>maximum</i>, and
+ * between the two it gets what the others leave free. This record computes those two sizes, and the
+ * sizes of the few caches and buffers that lie outside the account. All are in bytes.
+ *
+ * <p>Most sizes are fractions of the heap. A setting can lower a size, but not raise it above its
+ * fraction.
  */
 public record HeapBudget(long heapBytes, NodeConfig config) {
   /** The heap of a shard without pending writes: its queues, its metrics, and two open segments. */
@@ -21,14 +25,15 @@ public record HeapBudget(long heapBytes, NodeConfig config) {
   }
 
   /**
-   * Returns the size of the whole account. A fifth of the heap stays free, for the garbage
-   * collector and for short-lived copies.
+   * Returns the size of the whole account: four fifths of the heap, less the parts that lie outside
+   * the account. The last fifth stays free, for the garbage collector and for short-lived copies.
    */
   long accountBytes() {
     long besideBytes = NODE_BYTES + retryWindowHeapBytes() + recentBytes() + gapsBytes();
     return heapBytes / 5 * 4 - besideBytes - replicationBytes();
   }
 
+  /** Returns the maximum of a kind of work. */
   long mostBytes(HeapAccount.Use use) {
     return switch (use) {
       case REQUESTS ->
@@ -40,6 +45,7 @@ public record HeapBudget(long heapBytes, NodeConfig config) {
     };
   }
 
+  /** Returns the reserve of a kind of work, which no other work may take. */
   long reservedBytes(HeapAccount.Use use) {
     return switch (use) {
       case REQUESTS -> Math.max(heapBytes / 16, leastRequestBytes());
@@ -63,12 +69,21 @@ public record HeapBudget(long heapBytes, NodeConfig config) {
     return Math.max(config.limits().maxMessageBytes(), config.limits().scanChunkBytes());
   }
 
-  /** The reserve beside the account, which only the records of other leaders may fill. */
+  /**
+   * Returns the heap outside the account in which followers may hold their leaders' records, so
+   * that replication continues while the node's other work fills the account.
+   */
   public long replicationBytes() {
     return Math.min(replicas().pendingBytes(), heapBytes / 12);
   }
 
-  /** Returns the limits that the replicas share, for pending writes and for their retry windows. */
+  /**
+   * Returns the limits that all replicas of the node share. Two apply to <i>pending</i> writes,
+   * which are accepted but not in a store yet: above the lower limit leaders refuse writes, and
+   * above the higher one followers drop records. The other two apply to the <i>retry windows</i>,
+   * in which shards remember write ids to recognise retries: the number of ids, and the bytes of
+   * log that are kept to rebuild the windows after a restart.
+   */
   public NodeBudget.Limits replicas() {
     long pending = Math.min(config.limits().maxUnappliedBytes(), heapBytes / 6);
     return new NodeBudget.Limits(
@@ -82,22 +97,35 @@ public record HeapBudget(long heapBytes, NodeConfig config) {
     return heapBytes / 16;
   }
 
-  /** The newest records of all logs, for followers and change feeds that are a little behind. */
+  /**
+   * Returns the size of the cache of the logs' newest records, for followers and watches that are a
+   * little behind.
+   */
   public long recentBytes() {
     return Math.min(8 << 20, heapBytes / 64);
   }
 
-  /** The ranges of deleted keys that the stores remember. */
+  /**
+   * Returns the heap in which the stores remember ranges of deleted keys (<i>gaps</i>), so that
+   * cursors can skip their tombstones.
+   */
   public long gapsBytes() {
     return heapBytes / 64;
   }
 
-  /** The messages that watches have not read. Java limits network buffers to the heap's size. */
+  /**
+   * Returns the limit of the watch messages that clients have not read. They wait in network
+   * buffers outside the heap, but by default the JVM limits those to the size of the heap.
+   */
   public long unsentFeedBytes() {
     return Math.min(config.feed().maxUnsentBytes(), heapBytes / 4);
   }
 
-  /** The records that are applied between two writes of the commit marks. */
+  /**
+   * Returns how many bytes of records the stores may apply before the node fsyncs its <i>commit
+   * marks</i>, which record how far each log is committed. After a restart, the records beyond a
+   * mark wait in the heap until a leader confirms them.
+   */
   public long unmarkedBytes() {
     return Math.min(16 << 20, heapBytes / 64);
   }

@@ -19,14 +19,17 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Limits the memory and disk space that slow readers hold in the stores, whether they are scans,
- * snapshot reads or digests. One thread calls {@link #check} periodically.
+ * snapshot reads or digests of a replica. One thread calls {@link #check} periodically.
  *
- * <p>Each check unpins all cursors, so none keeps a memtable or a compacted file for longer. A
- * cursor then holds only its snapshot, which keeps overwritten and deleted values on disk. These
- * <i>kept</i> values are {@linkplain KeyValueStore#keptBytes measured} by sampling. They may take a
- * few times the size of their stores, and a few times the free space above the disk reserve (the
- * <i>room</i>). Beyond either limit, the cursors that have gone unread the longest lose their
- * snapshots.
+ * <p>An open cursor <i>pins</i> the memtables and table files that it reads, so that a flush or a
+ * compaction cannot free them. Each check unpins all cursors, which costs each of them a seek at
+ * its next step. A cursor then holds only its snapshot, which keeps overwritten and deleted values
+ * on disk. These <i>kept</i> values are {@linkplain KeyValueStore#keptBytes measured} by sampling.
+ *
+ * <p>Kept values have two limits. They may take a few times the size of one <i>copy</i> of the
+ * stores' data, and a few times the <i>room</i>, which is the free disk space above the disk
+ * reserve. Beyond either limit, the cursors that have gone unread the longest are <i>revoked</i>:
+ * they lose their snapshots, and their next step fails.
  */
 public final class SlowCursors {
   private static final Logger LOG = LoggerFactory.getLogger(SlowCursors.class);
@@ -43,8 +46,9 @@ public final class SlowCursors {
   private static final long ALLOWED_BYTES = 256 << 20;
 
   /**
-   * Kept values may take this many times the room that is left, which is four fifths of the room
-   * without them. The last fifth is for the writes that come before a compaction frees the rest.
+   * Kept values may take this many times the room that is still left. For example, if there would
+   * be 10 GB of room without them, they may take 8 GB, and leave 2 GB. That rest is for the writes
+   * that arrive until a compaction has freed the values of revoked cursors.
    */
   private static final int TIMES_THE_ROOM = 4;
 
@@ -60,12 +64,19 @@ public final class SlowCursors {
   /** Measurements take at most the elapsed time divided by this number. */
   private static final int TIME_PARTS = 10;
 
-  /** The numbers of the checks that first saw a cursor, and that last found it read. */
+  /**
+   * What is known about one cursor. Times are counted in checks.
+   *
+   * @param firstCheck the check that first saw the cursor
+   * @param lastReadCheck the last check that found that the cursor had been read
+   */
   private record Reader(long firstCheck, long lastReadCheck) {}
 
   /**
    * A store with slow cursors. What they keep changes only when one of these components does, so an
    * equal record can reuse the last measurement.
+   *
+   * @param offset the store's applied offset
    */
   private record SlowStore(
       KeyValueStore store, List<OpenCursor> slow, long diskBytes, long offset) {}
@@ -75,10 +86,15 @@ public final class SlowCursors {
   private final long allowedBytes;
   private final long reserveBytes;
   private final LongSupplier nanos;
+  /** Spaces the measurements out; see {@link #TIME_PARTS}. */
   private final DutyCycle measuring;
   private Map<OpenCursor, Reader> readers = new HashMap<>();
 
-  /** The last measurement of each store: the bytes that each group of cursors keeps together. */
+  /**
+   * The last measurement of each store. It maps a group of cursors to the bytes of the values that
+   * exactly these cursors see, and that are freed only when all of them are gone. The empty group
+   * stands for the store's live data.
+   */
   private Map<Sampling, Map<Set<OpenCursor>, Long>> measured = Map.of();
 
   private long checks;
@@ -103,7 +119,9 @@ public final class SlowCursors {
     long limitBytes =
         Math.max(TIMES_THE_ROOM * (freeBytes - reserveBytes), reserveBytes / RESERVE_PARTS);
     long diskBytes = slowStores.stream().mapToLong(SlowStore::diskBytes).sum();
-    // No reader keeps more than one copy, and no store keeps more than it has.
+    // Measuring reads the disk, so it is skipped if neither limit can be exceeded. The kept values
+    // are part of the stores' files, and so never larger than diskBytes. And one cursor keeps at
+    // most one copy, so only a store with more than MAX_COPIES slow cursors can have too many.
     boolean mayHaveTooManyCopies =
         diskBytes > allowedBytes && slowStores.stream().anyMatch(s -> s.slow.size() > MAX_COPIES);
     long began = nanos.getAsLong();
@@ -116,6 +134,7 @@ public final class SlowCursors {
     }
   }
 
+  /** Unpins all cursors, notes which were read, and returns the stores that have slow ones. */
   private List<SlowStore> unpin(List<KeyValueStore> stores) {
     checks++;
     Map<OpenCursor, Reader> open = new HashMap<>();
@@ -159,7 +178,10 @@ public final class SlowCursors {
     measured = newer;
   }
 
-  /** Returns the size of one copy of the stores: the live data, or what one reader keeps. */
+  /**
+   * Returns the size of one copy of the measured stores. For each store that is its live data, or
+   * the most that a single cursor keeps if that is more, as after a large delete.
+   */
   private long copyBytes() {
     long bytes = 0;
     for (Map<Set<OpenCursor>, Long> shares : measured.values()) {
@@ -193,6 +215,7 @@ public final class SlowCursors {
     }
   }
 
+  /** Returns the bytes that at least one of these cursors keeps. */
   private long keptBy(Set<OpenCursor> cursors) {
     return measured.values().stream()
         .flatMap(shares -> shares.entrySet().stream())

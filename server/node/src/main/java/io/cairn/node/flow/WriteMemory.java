@@ -11,19 +11,37 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Flushes the fullest stores before the node's write memory is used up. At seven eighths RocksDB
- * would flush whichever store is written, again and again, while idle stores keep the memory. It
- * does so even at half, while buffers that wait for their flush take the rest. Used by one thread.
+ * Flushes the fullest stores before the <i>write memory</i> is used up, which is the memory that
+ * the memtables of all stores share ({@code storage.write-memory}).
+ *
+ * <p>RocksDB enforces that limit itself, but picks the wrong store. Once the memtables take seven
+ * eighths of the memory, it flushes whichever store is being written, again and again, while idle
+ * stores keep their memory. It does so already at half of the memory, if memtables that are waiting
+ * for their flush take the rest. This class therefore flushes earlier, and starts with the largest
+ * memtables. Used by one thread.
  */
 public final class WriteMemory {
   private static final Logger LOG = LoggerFactory.getLogger(WriteMemory.class);
 
-  /** An empty write buffer takes a little memory too, which no flush frees. */
+  /**
+   * A store with less is not flushed. Even an empty memtable takes a little memory, which no flush
+   * frees.
+   */
   private static final long MIN_BYTES = 32 << 10;
 
-  /** A store is idle when it has not been written for this many checks. */
+  /**
+   * A store is idle when it has not been written for this many <i>checks</i>, which are the calls
+   * of {@link #maybeFlush}.
+   */
   private static final int IDLE_CHECKS = 10;
 
+  /**
+   * The last measurement of a store.
+   *
+   * @param appliedOffset changes whenever the store is written
+   * @param bytes the memory of the data whose flush has not begun
+   * @param writtenCheck the number of the last check that found the store written
+   */
   private record Use(KeyValueStore store, long appliedOffset, long bytes, long writtenCheck) {}
 
   private final long limitBytes;
@@ -35,8 +53,9 @@ public final class WriteMemory {
   }
 
   /**
-   * Above three quarters of the limit, flushes until at most half of it is used. Idle stores may
-   * keep only a quarter.
+   * Flushes idle stores until together they use at most a quarter of the limit. If all stores
+   * together still use more than three quarters, flushes until they use at most half. Waits for the
+   * flushes.
    */
   public void maybeFlush(List<KeyValueStore> stores) {
     checks++;
@@ -70,13 +89,16 @@ public final class WriteMemory {
         bytes -= use.bytes;
         uses.remove(use.store);
       } catch (StoreClosedException | StoreException failed) {
-        LOG.debug("A store is not flushed: {}", failed.getMessage()); // its applier decides
+        // Reacting to a failed store is left to the applier, which writes to it.
+        LOG.debug("A store is not flushed: {}", failed.getMessage());
       }
     }
   }
 
   /**
-   * @param asksAll false to ask only the stores that were written since the last time
+   * Updates the measurements of the stores.
+   *
+   * @param asksAll false to measure only the stores that were written since their last measurement
    */
   private void measure(List<KeyValueStore> stores, boolean asksAll) {
     IdentityHashMap<KeyValueStore, Use> newer = new IdentityHashMap<>(stores.size());

@@ -24,9 +24,19 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A unary call from a client that does not route its requests. If this node has the shard, it tries
- * the call locally first, with this object as the caller. Otherwise, or if that fails in a way that
- * a retry may fix, the {@link Relay} forwards the call.
+ * A unary call from a client that does not route its requests. If this node can probably serve the
+ * call, it makes a <i>local attempt</i> first, in which this object stands in for the caller and so
+ * intercepts a failure. Otherwise, or if that attempt fails in a way that a retry may fix, the call
+ * is forwarded through the {@link Relay}, the Java client's router.
+ *
+ * <p>A write must not be applied twice. If the local attempt may have applied it ({@code
+ * maybeApplied}), the write is forwarded only with a <i>write id</i>, by which the leader
+ * recognises a retry. The id has an attempt number: 1 for the first attempt, and 0 if the request
+ * has no id. If the forwarded attempt fails too, the client is not told that nothing was applied,
+ * because the local attempt may still have succeeded.
+ *
+ * @param <Q> the type of the request
+ * @param <R> the type of the response
  */
 final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
 
@@ -42,10 +52,11 @@ final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
   private final Routing routing;
   private final ForwardingRule<Q, R> rule;
   private final Q request;
+  /** The bytes that admission control has charged for the request. */
   private final long bytes;
   private final @Nullable Deadline deadline = Context.current().getDeadline();
 
-  /** The id that this node has given to its own attempt. */
+  /** The write id that this node has added for the local attempt; null if it has added none. */
   private @Nullable WriteId ownId;
 
   /** Releases what the current attempt holds, such as its memory. */
@@ -78,8 +89,9 @@ final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
   }
 
   /**
-   * Returns the request for the local attempt, with a write id if it needs one. Only an id lets
-   * another leader find out whether this one has applied the write.
+   * Returns the request for the local attempt. A write without an id gets one, because only an id
+   * lets a later leader find out whether this node has applied the write. A cluster of one node
+   * needs none.
    */
   private Q withWriteId() {
     ForwardingRule.Ids<Q> ids = rule.ids();
@@ -99,6 +111,8 @@ final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
   /** Handles the failure of the local attempt: forwards the call if that is safe and may help. */
   @Override
   public void fail(FailureStatus status) {
+    // SEEN_OFFSET_TOO_OLD refuses the write id, and applies nothing. If this node made the id, the
+    // client is not at fault, and its original request can be forwarded.
     boolean isCurable =
         forwarder.mayOvercome(status)
             || (ownId != null && status.failure() == Failure.SEEN_OFFSET_TOO_OLD);
@@ -180,6 +194,7 @@ final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
     }
   }
 
+  /** Returns the timeout of the forwarded attempt. */
   private long leftNanos() {
     if (deadline == null) {
       return DEFAULT_NANOS;
@@ -204,6 +219,11 @@ final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
     caller.flush();
   }
 
+  /**
+   * Charges the answer to the node's memory budget, and returns false if it does not fit. The
+   * answer to an applied write may exceed the usual limit, because refusing it would leave the
+   * client without the result.
+   */
   private static boolean tryHold(Share share, int answerBytes, boolean isApplied) {
     return isApplied ? share.tryCover(answerBytes) : share.tryGrowByValue(answerBytes);
   }
@@ -212,6 +232,13 @@ final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
     return rule.ids() != null || request instanceof ClearRequest;
   }
 
+  /**
+   * Fails the call, with a write outcome that accounts for all attempts.
+   *
+   * @param maybeApplied true if the write may have been applied, whatever the status says. The
+   *     outcome is then unknown, unless the status reports that the write was applied with less
+   *     than the requested consistency.
+   */
   private void refuse(FailureStatus status, boolean maybeApplied) {
     if (caller.isGone()) {
       return;
@@ -239,7 +266,10 @@ final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
     }
   }
 
-  /** The answer has been sent, or the client no longer waits. */
+  /**
+   * Runs the cleanup of the current attempt. Called when the answer has been sent, or the client no
+   * longer waits.
+   */
   @Override
   public void run() {
     Runnable due;

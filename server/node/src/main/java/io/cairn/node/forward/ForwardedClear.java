@@ -17,8 +17,13 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Clears keys through the {@link Relay}, one shard after the other. A clear of one shard that a
- * split or a move interrupts has done nothing, so it can be sent again. One of several cannot.
+ * A range delete (<i>clear</i>) that this node forwards through the {@link Relay}, the Java
+ * client's router. It sends one request (a <i>part</i>) for each shard, in key order, and completes
+ * with the combined response.
+ *
+ * <p>Separate requests make retries safe. If a split or a move interrupts the clear of a single
+ * shard, it has deleted nothing, and can be sent again. A clear of several shards may already have
+ * emptied some of them, and repeating it could delete keys that were written since.
  */
 final class ForwardedClear extends CompletableFuture<ClearResponse> {
 
@@ -41,7 +46,9 @@ final class ForwardedClear extends CompletableFuture<ClearResponse> {
   private final Consistency level;
   private final long deadlineNanos;
   private final ClearResponse.Builder joined = ClearResponse.newBuilder();
+  /** The number of parts that have succeeded. */
   private int parts;
+  /** The part that was sent last, which {@link #cancel} cancels too. */
   private volatile @Nullable CompletableFuture<?> current;
 
   ForwardedClear(
@@ -57,6 +64,10 @@ final class ForwardedClear extends CompletableFuture<ClearResponse> {
     deadlineNanos = System.nanoTime() + timeoutNanos;
   }
 
+  /**
+   * Sends the part that begins with the first selected key at or after this one. The later parts
+   * follow as each succeeds. Returns this future.
+   */
   @SuppressWarnings("FutureReturnValueIgnored") // its callback handles both endings
   ForwardedClear clearFrom(Key first) {
     Range rest = keys.restFrom(first);
@@ -87,6 +98,8 @@ final class ForwardedClear extends CompletableFuture<ClearResponse> {
     }
     parts++;
     joined.setHeader(answer.getHeader()).addAllSeen(answer.getSeenList());
+    // The node may have cleared only the beginning of the part, and then names the rest. An empty
+    // key stands for the end of the key space.
     ByteString next = answer.hasRest() ? answer.getRest().getStart() : asked.getEnd();
     if (next.isEmpty()) {
       finish();

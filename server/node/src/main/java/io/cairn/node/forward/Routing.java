@@ -11,16 +11,24 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 
-/** Whether the client or the node routes a call, as the call's headers say. */
+/**
+ * Who takes a call to the node that can serve it, as the call's headers say. Either the client
+ * <i>routes</i>: it picks the node itself, and tries another one if it is refused. Or the node that
+ * gets the call <i>forwards</i> it, and returns the answer.
+ */
 public enum Routing {
   /** The client has turned forwarding off. */
   CLIENT,
   /** The client has turned forwarding on. */
   NODE,
-  /** Another node cannot reach the leader. This one forwards, but takes no detour itself. */
+  /**
+   * The call comes from another node, which cannot reach the leader and takes a detour through this
+   * node. This node forwards the call, but not through yet another node, so that it cannot loop.
+   */
   LAST_HOP,
   /**
-   * The client has said nothing. The node forwards, unless the request is of a kind that routes.
+   * The call has no header about forwarding. The node forwards it, unless the request itself shows
+   * that the client routes; see {@link #forwards}.
    */
   BY_REQUEST;
 
@@ -35,14 +43,21 @@ public enum Routing {
     return Forwarding.ON.equals(asked) ? NODE : BY_REQUEST;
   }
 
-  /** True for a call of Cairn's Java client, which unlike a generated stub names its routing. */
+  /**
+   * True for a call of Cairn's Java client. Unlike a generated Java stub, it sends the header about
+   * forwarding.
+   */
   public static boolean isOfJavaClient(Metadata headers) {
     String agent = headers.get(USER_AGENT);
     return headers.containsKey(Forwarding.HEADER) && agent != null && agent.startsWith("grpc-java");
   }
 
   /**
-   * @param routes true if the request is partial, or pipelined
+   * True if the node should forward a request that it cannot serve itself.
+   *
+   * @param routes true if the request shows that the client routes: it came on a pipelined stream,
+   *     or it is a <i>partial</i> scan or clear, whose client asks other nodes for the rest of the
+   *     range. That matters only for {@link #BY_REQUEST}.
    */
   public boolean forwards(boolean routes) {
     return this == NODE || this == LAST_HOP || (this != CLIENT && !routes);
@@ -53,7 +68,12 @@ public enum Routing {
     return this == BY_REQUEST;
   }
 
-  /** Returns a service that gives each call to the variant for its headers. */
+  /**
+   * Returns a gRPC service that reads the routing from each call's headers, and passes the call to
+   * the service for that routing.
+   *
+   * @param variants creates the service for a routing; called once for each
+   */
   public static BindableService choosing(Function<Routing, BindableService> variants) {
     Map<Routing, ServerServiceDefinition> bound = new EnumMap<>(Routing.class);
     for (Routing each : values()) {

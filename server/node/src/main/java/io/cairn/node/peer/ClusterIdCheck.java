@@ -28,11 +28,21 @@ import org.slf4j.LoggerFactory;
 /**
  * A gRPC interceptor for both ends of a call between nodes. It refuses calls between nodes of
  * different clusters, even if the clusters have the same name. Each call and each response has a
- * header with the sender's store id, which identifies its <i>disk</i>, and the random id of its
- * cluster. Thread-safe.
+ * header with the sender's node id, its store id, which identifies its data directory (its
+ * <i>disk</i>), and the random id of its cluster. Thread-safe.
  *
- * <p>A node without an id may still belong here: it is new, or it was away when the cluster got its
- * id. In the second case the others know its disk, and it takes the id from their answer.
+ * <p>A node without a cluster id may still belong here, so it sends one of two words in place of
+ * the id. It sends {@link #NEW} if its disk has never been part of a metadata quorum, as at its
+ * first start. It sends {@link #NONE} if its disk is part of a quorum but knows no id: the cluster
+ * is older than random ids, and either has none yet or got one while this node was away. The node
+ * that is called decides as follows:
+ *
+ * <ul>
+ *   <li>It accepts if both sides have the same id or word, or if either side is {@code NEW}.
+ *   <li>It refuses if the two sides have different ids.
+ *   <li>If one side has an id and the other is {@code NONE}, it accepts only a caller whose disk it
+ *       knows. A caller that was {@code NONE} then takes the id from the response.
+ * </ul>
  */
 public final class ClusterIdCheck implements ClientInterceptor, ServerInterceptor {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterIdCheck.class);
@@ -41,12 +51,13 @@ public final class ClusterIdCheck implements ClientInterceptor, ServerIntercepto
   /** The trailer that marks a refusal by this check. */
   private static final Metadata.Key<String> STRANGER = key("cairn-stranger");
 
+  /** The most different refusals that are logged. */
   private static final int MAX_LOGGED = 100;
 
-  /** In place of an id: the sender was never a member of a metadata quorum. */
+  /** In place of an id: the sender has never been part of a quorum, and may join any cluster. */
   private static final String NEW = "new";
 
-  /** In place of an id: the sender is a member of a metadata quorum that has none. */
+  /** In place of an id: the sender already belongs to a quorum, but knows no id for it. */
   private static final String NONE = "none";
 
   private static final Pattern HEADER =
@@ -105,7 +116,9 @@ public final class ClusterIdCheck implements ClientInterceptor, ServerIntercepto
   }
 
   private Sender self() {
-    boolean isFounded = clusterIdentity.isFounded(); // read first: a founder saves its id earlier
+    // A node saves its id before it counts as founded, so this is read before the id. In the other
+    // order, a node that is being founded right now could wrongly report NONE.
+    boolean isFounded = clusterIdentity.isFounded();
     NodeIdentity identity = directory.identity();
     String id = identity.randomId();
     return new Sender(
@@ -169,7 +182,10 @@ public final class ClusterIdCheck implements ClientInterceptor, ServerIntercepto
     };
   }
 
-  /** Checks who answers. Releases 0.1 and 0.2 send no header, and accept any caller. */
+  /**
+   * The caller's check of the response. Nodes of releases 0.1 and 0.2 accept any caller and send no
+   * header, so the caller itself cancels a call whose response lacks the header.
+   */
   private final class Answer<A> extends SimpleForwardingClientCallListener<A> {
     private final Sender self;
     private final ClientCall<?, ?> call;
@@ -188,7 +204,8 @@ public final class ClusterIdCheck implements ClientInterceptor, ServerIntercepto
         isRefused = true;
         call.cancel(OldPeers.UNNAMED_REFUSAL, null);
       } else if (other.hasId() && self.cluster().equals(NONE)) {
-        note(directory, other.cluster()); // it has accepted the call, so it knows this disk
+        // The other node has accepted the call, so it knows this disk, and its cluster is ours.
+        note(directory, other.cluster());
       }
       super.onHeaders(headers);
     }

@@ -12,21 +12,31 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stream of a {@link PeerLink} for small, urgent messages. It has a TCP connection of its own,
- * because on a slow network a heartbeat could wait for seconds behind the log records in a shared
- * socket buffer. The {@code PeerLink} holds its lock while it sends on this stream.
+ * The stream of a {@link PeerLink} for small, urgent messages, such as heartbeats. The link's other
+ * stream carries the log records. This one has a TCP connection of its own, because on a slow
+ * network a heartbeat could wait for seconds behind the records in a shared socket buffer. The
+ * {@code PeerLink} holds its lock while it sends on this stream.
+ *
+ * <p>The other node sends only {@link Hello} messages back. The first is its <i>greeting</i>, which
+ * identifies its process. Each later one is the <i>echo</i> of a probe that this node has sent to
+ * measure the round trip, and returns the time at which that probe was sent.
  */
 final class ControlStream implements ClientResponseObserver<PeerMessage, Hello> {
 
   /** Receives the events of the stream, on its event loop. */
   interface Listener {
+    /** Called when the same process has greeted on this stream as on the stream of records. */
     void onControlOpen();
 
+    /**
+     * @param retransmitted true if TCP has retransmitted anything since the previous echo
+     */
     void onEcho(long roundTripMicros, boolean retransmitted);
 
     void onControlEnded(String reason);
   }
 
+  /** A short message that is sent in place of a heartbeat that equals the previous one. */
   private static final PeerMessage UNCHANGED =
       PeerMessage.newBuilder().setHeartbeat(Heartbeat.newBuilder().setUnchanged(true)).build();
 
@@ -35,7 +45,9 @@ final class ControlStream implements ClientResponseObserver<PeerMessage, Hello> 
   private final Listener listener;
   private @Nullable ClientCallStreamObserver<PeerMessage> requests;
   private @Nullable PeerMessage lastHeartbeat;
-  private long retransmissions; // used only by the event loop
+
+  /** TCP's count of retransmissions at the last echo. Used only by the event loop. */
+  private long retransmissions;
 
   /**
    * @param peer the greeting with which the other node has answered the stream of records
@@ -62,7 +74,7 @@ final class ControlStream implements ClientResponseObserver<PeerMessage, Hello> 
     requests().onNext(message);
   }
 
-  /** Drops the heartbeat if earlier ones still wait. */
+  /** Sends a heartbeat, or drops it if gRPC still has a backlog of messages for this stream. */
   void sendHeartbeat(PeerMessage message) {
     if (isReady()) {
       send(Objects.equals(message, lastHeartbeat) ? UNCHANGED : message);

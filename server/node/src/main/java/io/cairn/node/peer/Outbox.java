@@ -9,28 +9,37 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * Batches the messages that wait for the event loop of a link. With many busy shards they are
- * numerous and small, and gRPC spends more time on each than its replica does, so they are sent as
- * one message. Not thread-safe.
+ * The queue of messages for one other node, which wait until the event loop of that connection (the
+ * <i>link</i>) hands them to gRPC. With many busy shards the messages are numerous and small, and
+ * gRPC spends more time on each than its replica does, so they are combined into batches. Not
+ * thread-safe.
+ *
+ * <p>If the network is slower than the shards, messages pile up here. The first {@link
+ * #BURST_BYTES} of them are free. From that size on the link is <i>congested</i>, and the excess
+ * counts against a heap budget that all links share.
  */
 final class Outbox {
-  /** The largest batch. A larger message leaves alone. */
+  /** The largest batch. A larger message is sent on its own. */
   static final int BATCH_BYTES = 256 << 10;
 
-  /** The bytes that gRPC is given until it is ready again. It copies them to direct memory. */
+  /**
+   * A <i>burst</i>: how much is handed to gRPC before the outbox waits for the stream to report
+   * that it is ready again. It is limited because gRPC copies the messages to direct memory.
+   */
   static final int BURST_BYTES = 4 << 20;
 
   private final List<PeerMessage> waiting = new ArrayList<>();
   private final Account backlog;
   private long waitingBytes;
+
+  /** The bytes handed to gRPC since the stream was last found ready. */
   private long burstBytes;
 
-  /** The part of {@link #waitingBytes} that the backlog counts: all beyond one burst. */
+  /** The part of {@link #waitingBytes} that is charged to the shared budget. */
   private long chargedBytes;
 
   /**
-   * @param backlog the heap for all congested links, of which one may take half. Beyond it records
-   *     are dropped; their leaders send them again.
+   * @param backlog the heap budget for all congested links, of which one link may take half
    */
   Outbox(Account backlog) {
     this.backlog = backlog;
@@ -40,6 +49,11 @@ final class Outbox {
     return waitingBytes >= BURST_BYTES;
   }
 
+  /**
+   * Queues a message. If this link has used up its part of the budget, a message with log records
+   * is dropped instead, and the shard's leader sends the records again. Other messages are always
+   * queued.
+   */
   void add(PeerMessage message) {
     if (isFull() && !message.getAppend().getRecords().isEmpty()) {
       return;
@@ -53,6 +67,7 @@ final class Outbox {
     return isCongested() && (waitingBytes >= backlog.most() / 2 || backlog.isFull());
   }
 
+  /** Brings the charge to the shared budget up to date with the waiting bytes. */
   private void charge() {
     long bytes = Math.max(0, waitingBytes - BURST_BYTES);
     if (bytes != chargedBytes) {

@@ -25,8 +25,18 @@ final class PeerAddresses {
   private List<String> addresses;
   private String address; // the one being used, perhaps no longer listed
   private PeerConnection connection; // to the address
-  private @Nullable String rejected; // tried last, if no connection to it could be made
+
+  /**
+   * The address that {@link #tryNext} chose last, if not even a channel could be created for it;
+   * otherwise null. {@link #address} keeps its old value in that case, so the search has to
+   * continue from here to get past the bad address.
+   */
+  private @Nullable String unusableAddress;
+
+  /** True if the last attempt found no listening process, or an unknown host name. */
   private boolean nobodyThere;
+
+  /** The text of the refusal if the last attempt reached a node of another cluster; else null. */
   private @Nullable String stranger;
 
   PeerAddresses(
@@ -52,15 +62,17 @@ final class PeerAddresses {
     problems.keySet().retainAll(newer);
   }
 
-  /** Switches to the next address. Returns true if all have been tried. */
+  /**
+   * Switches to the next address. Returns true if the list has ended, and the search starts over.
+   */
   synchronized boolean tryNext() {
-    int next = addresses.indexOf(rejected == null ? address : rejected) + 1;
+    int next = addresses.indexOf(unusableAddress == null ? address : unusableAddress) + 1;
     boolean triedAll = next == addresses.size();
     String other = addresses.get(triedAll ? 0 : next);
     if (!other.equals(address)) {
       connectAnew(other);
     }
-    rejected = other.equals(address) ? null : other;
+    unusableAddress = other.equals(address) ? null : other;
     return triedAll;
   }
 

@@ -34,8 +34,13 @@ import org.slf4j.LoggerFactory;
  * may send.
  *
  * <p>Each {@link Attempt} to connect begins with an exchange of {@code Hello} messages, the
- * <i>greeting</i>. A connected link has a {@link PeerSession} with two streams, which end together.
- * The link also sends the probes and markers with which its {@link LinkMeter} measures it.
+ * <i>greeting</i>. A connected link has a {@link PeerSession} with two streams, which end together:
+ * the stream of records carries the shards' traffic, and the <i>control stream</i> carries
+ * heartbeats and other urgent messages on a TCP connection of its own.
+ *
+ * <p>The link's {@link LinkMeter} judges its quality from two kinds of messages, which the other
+ * node echoes. A <i>probe</i> travels on the control stream, and measures the network's round trip.
+ * A <i>marker</i> is queued behind the records, and shows whether they are backing up.
  */
 final class PeerLink implements AutoCloseable {
 
@@ -64,7 +69,9 @@ final class PeerLink implements AutoCloseable {
   private final Dialer dialer;
   private final PeerNetwork.Listener listener;
 
-  /** True if the last greeting came from one of the {@link OldPeers}. */
+  /**
+   * True if the last greeting came from a release that is too old to work with ({@link OldPeers}).
+   */
   private volatile boolean isTooOld;
 
   // Guarded by this
@@ -75,6 +82,8 @@ final class PeerLink implements AutoCloseable {
   private Hello lastAnswer = Hello.getDefaultInstance();
 
   private long attempts;
+
+  /** True while a task that hands the queued messages to gRPC waits on the event loop. */
   private boolean isDrainPlanned;
 
   /**
@@ -86,6 +95,8 @@ final class PeerLink implements AutoCloseable {
   private long loopAwaitedNanos;
   private long longestLoopWaitNanos;
   private boolean closed;
+
+  /** True if a failure was logged since the last greeting, so that retries do not repeat it. */
   private boolean hasLoggedOutage;
 
   /**
@@ -151,7 +162,9 @@ final class PeerLink implements AutoCloseable {
       return false;
     }
     session.send(message);
-    Round.atEnd(wakeLoop); // each time, so that no sender depends on the round of another
+    // The wake-up is deferred until this thread has run all replicas that it has work for (its
+    // round). Every sender asks for it, so that no message waits for another thread's round to end.
+    Round.atEnd(wakeLoop);
     return true;
   }
 
@@ -189,7 +202,11 @@ final class PeerLink implements AutoCloseable {
   }
 
   /**
-   * Sends a probe on the control stream if the meter allows one, and optionally queues a marker.
+   * Sends a probe on the control stream, if the link is connected. A probe that comes with a marker
+   * and carries this node's report about its links is padded to a full TCP segment (see {@link
+   * #PADDING}). It also times how long a task waits for this node's own event loop.
+   *
+   * @param withMarker true to queue a marker too, unless the last one is still unanswered
    */
   synchronized void probe(Probe.Builder probe, boolean withMarker) {
     PeerSession open = session;
@@ -222,6 +239,7 @@ final class PeerLink implements AutoCloseable {
     return isLoopAwaited ? Math.max(longest, System.nanoTime() - loopAwaitedNanos) : longest;
   }
 
+  /** Sends an extra probe if the link has recently lost packets or its connection. */
   synchronized void probeIfLossy() {
     if (meter.hasLosses()) {
       probe(Probe.newBuilder(), false);
@@ -278,10 +296,19 @@ final class PeerLink implements AutoCloseable {
     private final String address = addresses.address();
     private final PeerConnection recordConnection = addresses.connection();
     private final PeerMessage greeting;
+
+    /**
+     * True once no greeting is expected: the other node's was accepted, or the attempt has ended.
+     */
     private volatile boolean greeted;
+
+    /** True if this node has refused the other one, because its release is too old. */
     private volatile boolean hasRefused;
+
     private @Nullable ClientCallStreamObserver<PeerMessage> requests;
-    private @Nullable PeerSession opened; // guarded by the link
+
+    /** The session that this attempt has opened, until it ends. Guarded by the link. */
+    private @Nullable PeerSession opened;
 
     Attempt(long number) {
       greeting = PeerMessage.newBuilder().setHello(hello.toBuilder().setAttempt(number)).build();
@@ -328,6 +355,7 @@ final class PeerLink implements AutoCloseable {
 
     @Override
     public void onNext(Hello answer) {
+      // On the stream of records, the first answer is the greeting. All later ones echo markers.
       if (!greeted) {
         onGreeting(answer);
         return;
@@ -410,6 +438,9 @@ final class PeerLink implements AutoCloseable {
     }
 
     /**
+     * Cleans up after the stream of records has ended, and lets the dialer plan the next attempt.
+     * That goes to the same address if a session was lost, and otherwise to the next address.
+     *
      * @param isRefusal true if a node has answered, and the reason tells the operator what to do
      */
     private void ended(String reason, boolean isRefusal) {

@@ -13,9 +13,16 @@ import java.util.function.Consumer;
  * The two open streams of a {@link PeerLink} to one process, and the choice between them. Guarded
  * by the link's lock.
  *
- * <p>The messages of the shards travel in one stream, in their order. While that stream queues, a
- * follower's messages take the {@link ControlStream} instead. Otherwise the records of the shards
- * that this node leads would hold up the commits of those that it follows.
+ * <p>The messages of the shards normally travel in the stream of records, in their order. But a
+ * node leads some shards and follows others. While that stream has a backlog, the records of the
+ * shards that it leads would hold up its replies as a follower, and so the commits of the other
+ * shards. These replies then <i>overtake</i> the backlog on the {@link ControlStream}. They are the
+ * {@code Join}, with which a follower tells a leader where its log ends and asks for the rest, and
+ * the {@code Ack}, which acknowledges records.
+ *
+ * <p>A backlog is detected with a <i>marker</i>, an empty probe that is queued behind the records
+ * and that the peer echoes. The echo also proves that everything queued before the marker has
+ * arrived.
  */
 final class PeerSession {
 
@@ -31,11 +38,16 @@ final class PeerSession {
   private final Consumer<PeerMessage> write = this::write;
   private long sentBytes;
 
-  // An Ack must not overtake a Join, or the leader would conclude that the follower has lost
-  // records. So nothing overtakes while a Join may still be in the stream of records. A Join is
-  // known to have arrived once the peer echoes a marker that was sent after it. These fields tell
-  // whether such an unconfirmed Join was queued after, or before, the latest marker.
+  // An Ack must not overtake a Join. The older Join would then report a shorter log than the Ack
+  // did, and the leader would conclude that the follower has lost records. So nothing overtakes
+  // while either of the next two fields says that a Join may still be in the stream of records.
+
+  /**
+   * True if a Join was queued after the latest marker, so that only a later marker can confirm it.
+   */
   private boolean hasJoinAfterMarker;
+
+  /** True if a Join was queued before the latest marker, whose echo has not come yet. */
   private boolean hasJoinBeforeMarker;
 
   PeerSession(

@@ -20,27 +20,34 @@ import org.slf4j.LoggerFactory;
  * <i>incarnation</i> that it drew at its start.
  *
  * <p>Before a member of the metadata quorum votes, it asks the others which of its incarnations
- * they saw last, to find out whether its data directory is an old copy. Such a copy must not vote,
- * because it has forgotten earlier votes. The others answer from this class.
+ * they saw last. A data directory lists the incarnations that have run on it, so a directory that
+ * lacks the one in the answer is an old copy. Such a copy must not vote, because it has forgotten
+ * earlier votes. The others answer from this class.
+ *
+ * <p>The file has one line for each node. Two more lines, a checksum and a version of the metadata,
+ * are disguised as lines of a node 0, so that earlier releases can still parse the file:
+ *
+ * <pre>
+ *   0        (store id 0)  CRC32C of the following lines
+ *   node id  store id      incarnation
+ *   0        (store id 1)  version of the metadata that named these processes
+ * </pre>
  */
 final class KnownIncarnations {
   private static final Logger LOG = LoggerFactory.getLogger(KnownIncarnations.class);
 
-  /** Starts the line with the checksum of the others. Earlier releases read it as one more node. */
+  /** The beginning of the checksum line. */
   private static final String CHECKSUM = "0 " + new UUID(0, 0) + " ";
 
-  /**
-   * The store id of a pseudo node 0, whose line holds the metadata version in place of an
-   * incarnation. Earlier releases also read that line as a node.
-   */
+  /** The store id that marks the version line. */
   private static final UUID VERSION = new UUID(0, 1);
 
   /**
-   * @param version of metadata that named exactly these processes; 0 if it is unknown
+   * @param version a version of the metadata that named exactly these processes; 0 if unknown
    */
   private record Known(long version, List<ProcessId> processes) {
 
-    long startOf(int nodeId, UUID storeId) {
+    long incarnationOf(int nodeId, UUID storeId) {
       return processes.stream()
           .filter(each -> each.nodeId() == nodeId && each.storeId().equals(storeId))
           .mapToLong(ProcessId::incarnation)
@@ -70,7 +77,7 @@ final class KnownIncarnations {
         LOG.debug("The metadata is damaged too, so this member will not vote", damaged);
       }
     }
-    long version = new Known(0, known).startOf(0, VERSION);
+    long version = new Known(0, known).incarnationOf(0, VERSION);
     newest = new Known(version, known.stream().filter(each -> each.nodeId() != 0).toList());
   }
 
@@ -132,23 +139,27 @@ final class KnownIncarnations {
     file.keep(withChecksum(text.toString()));
   }
 
-  /** Rewrites the file if it is damaged, and returns a sentence then. */
+  /** Rewrites the file if it is damaged. Returns a sentence that reports the damage, if any. */
   List<String> check() {
     return file.check();
   }
 
   /** The incarnation of the newest known process of a node on that disk; 0 if there is none. */
   long of(int nodeId, UUID storeId) {
-    return newest.startOf(nodeId, storeId);
+    return newest.incarnationOf(nodeId, storeId);
   }
 
   /** Returns a version of the metadata in which the node has this disk; 0 if none is known. */
   long registeredVersion(int nodeId, UUID storeId) {
     Known known = newest;
-    return known.startOf(nodeId, storeId) != 0 ? known.version() : 0;
+    return known.incarnationOf(nodeId, storeId) != 0 ? known.version() : 0;
   }
 
-  /** Returns a version of the metadata in which the node has another disk; 0 if none is known. */
+  /**
+   * Returns a version of the metadata in which the node has another disk; 0 if none is known. The
+   * node that asks compares it with its own {@link #registeredVersion}. A higher version means that
+   * its disk has been replaced since, and a lower one only that this member lags behind.
+   */
   long replacedVersion(int nodeId, UUID storeId) {
     Known known = newest;
     boolean hasAnother =

@@ -29,8 +29,9 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class QuorumAnswers {
   /**
-   * The refusal of a member that stands aside, and whose metadata may therefore be stale. It makes
-   * a node outside the quorum ask another member.
+   * The refusal of a member that <i>stands aside</i>: it has a bad network link or disk, and leaves
+   * the controller's role to the others. Its metadata may therefore be stale. The refusal makes a
+   * node outside the quorum ask another member.
    */
   private static final Status ASIDE =
       Status.UNAVAILABLE.withDescription("this member of the metadata quorum stands aside");
@@ -93,7 +94,10 @@ public final class QuorumAnswers {
   /** Sends the newest version whenever the stream is ready for more. */
   private final class MetadataWatch {
     private final ServerCallStreamObserver<MetadataVersion> stream;
+
+    /** The last message sent. Its encoded metadata is reused if only its other fields change. */
     private MetadataVersion sent = MetadataVersion.getDefaultInstance();
+
     private long sentVersion = -1;
 
     MetadataWatch(ServerCallStreamObserver<MetadataVersion> stream) {

@@ -37,8 +37,14 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Brings this member into the metadata quorum. It founds the quorum of a new cluster, restarts Raft
- * on an intact disk, or rejoins after the disk was lost or damaged. To rejoin, a member first has
- * its <i>seat</i>, its entry in Raft's configuration, vacated, and then takes a new one.
+ * on an intact data directory (a <i>disk</i>), or rejoins after the disk was lost or damaged.
+ *
+ * <p>Raft is safe only if no member forgets a vote or a log entry. So a member first asks the
+ * others what they know about its disk ({@link #ask}, {@link #answer}). A member whose disk may
+ * have forgotten something has its <i>seat</i>, its entry in Raft's configuration, vacated by the
+ * controller, and then takes a new seat as a new member. Before Raft starts, the member writes a
+ * {@link FoundingRecord}, which says whether the disk has founded the quorum, and with which other
+ * disks, or has joined it.
  *
  * <p>{@link MemberLifecycle} makes the decisions. This class runs it on the quorum's thread, and
  * carries out its effects with files, gRPC calls and Ratis.
@@ -66,6 +72,7 @@ final class QuorumBootstrap implements MemberHost {
   private final FailStop failStop;
   private final MemberLifecycle lifecycle;
 
+  /** Why this disk must not vote, in words for the operator; null again once Raft has started. */
   private volatile @Nullable String damage;
 
   /**
@@ -173,11 +180,15 @@ final class QuorumBootstrap implements MemberHost {
     return lifecycle.recordOrNull() != null;
   }
 
+  /** True if this process began on an empty disk, in a cluster that existed before. */
   boolean isLate() {
     return lifecycle.isLate();
   }
 
-  /** True if the disk is that of another founder, or a node's newest. */
+  /**
+   * True if this member has founded the quorum together with that disk, or knows it as the disk of
+   * a node's newest process.
+   */
   boolean knows(IsrMember disk) {
     return knownIncarnations.of(disk.nodeId(), disk.storeId()) != 0
         || lifecycle.foundingFor(disk) == MemberAnswer.Founding.WITH_ASKER;
@@ -198,7 +209,20 @@ final class QuorumBootstrap implements MemberHost {
     return findings;
   }
 
-  /** Answers another member's {@link #ask}. */
+  /**
+   * Answers another member's {@link #ask}, given the asker's node id and disk. The asker learns:
+   *
+   * <ul>
+   *   <li>whether this member has not begun yet, has founded the quorum together with that disk, or
+   *       has begun without it. An empty disk may be a founder only in the first two cases.
+   *   <li>the newest process known on that disk, and whether the node has had another disk. These
+   *       reveal an old copy of a disk, and a disk that was replaced.
+   *   <li>whether an operator has removed the asker's node from the cluster (<i>forgotten</i> it).
+   *   <li>the address of a <i>rival</i>: a running process with its node id and another disk.
+   *   <li>the version of the metadata at which each node has registered, from which {@link ForkCheck}
+   *       tells whether the two members have different histories of the metadata.
+   * </ul>
+   */
   FoundingAnswer answer(int nodeId, UUID storeId) {
     NodeMetadata rival = QuorumReconfiguration.rivalOrNull(nodeId, storeId, metadata.current());
     return FoundingAnswer.newBuilder()
@@ -257,6 +281,12 @@ final class QuorumBootstrap implements MemberHost {
     input(() -> lifecycle.onAnswer(decoded));
   }
 
+  /**
+   * Asks a member to remove this one from Raft's configuration. Only the controller agrees.
+   *
+   * @param round numbers the requests, so that the lifecycle can ignore the answer to an earlier
+   *     one
+   */
   @Override
   public void vacateSeat(int nodeId, long round) {
     NodeConfig.Member other = peers.other(nodeId);
@@ -361,7 +391,8 @@ final class QuorumBootstrap implements MemberHost {
     if (from == MemberState.JOINING && to == MemberState.SEATED) {
       LOG.info("This node is a member of the metadata quorum");
     } else if (to == MemberState.RECORDING) {
-      peers.close(); // a request to vacate that is still under way would take the next seat
+      // Cancels the calls under way. A late request to vacate would remove this member's next seat.
+      peers.close();
     }
   }
 

@@ -17,12 +17,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Gets the cluster's random id for a member of the metadata quorum. The id names the Raft group, so
- * members of two clusters never vote for each other.
+ * Gets the cluster's random id for a member of the metadata quorum. The id tells apart clusters of
+ * the same name. It names the Raft group, so members of two clusters never vote for each other.
  *
- * <p>Founders that all know feature level 2 begin with an id. An older cluster agrees on one when
- * it reaches that level. Its members then change their group one by one, which is no worse for Raft
- * than a network partition.
+ * <p>The <i>founders</i>, the members that start a new cluster together, begin with an id if all of
+ * them run a release that supports ids (feature level 2). An older cluster has none until an
+ * upgrade raises it to that level. Its controller then proposes an id through Raft, and each member
+ * moves to the group of that name when it learns the id. Members of the old and the new group
+ * cannot talk to each other meanwhile, which is no worse for Raft than a network partition.
  */
 final class RandomId {
   private final DataDirectory directory;
@@ -40,10 +42,12 @@ final class RandomId {
   }
 
   /**
-   * Returns the id with which to found a quorum; empty for none. Each founder finds the same,
-   * because it is made of their store ids.
+   * Returns the id with which to found a quorum; empty for none. If any founder already has an id,
+   * that id is used. Otherwise the id is a hash of the random store ids of the founders' data
+   * directories, so each founder computes the same one. No id is chosen if a founder is too old to
+   * support it, or has already begun without one.
    *
-   * @param answers those of all other founders
+   * @param answers what all other founders have answered about themselves
    */
   String ofFounders(Collection<MemberAnswer> answers) {
     String known =
@@ -69,13 +73,17 @@ final class RandomId {
     return PeerCodec.text(UUID.nameUUIDFromBytes(stores.getBytes(StandardCharsets.US_ASCII)));
   }
 
-  /** Notes the id before the member starts with it. Does nothing if it is empty. */
+  /** Saves the id in the data directory, before the member starts with it. Ignores an empty id. */
   void note(String id) throws IOException {
     directory.noteRandomId(id);
     metadata.useId(get());
   }
 
-  /** Takes the id that was agreed or heard. The controller proposes one if none was. */
+  /**
+   * Adopts the id that the metadata names, or that this node has saved from another node's
+   * response. If the cluster has none although its feature level allows one, the controller
+   * proposes one.
+   */
   @SuppressWarnings("FutureReturnValueIgnored") // the next tick proposes again
   void tick() {
     ClusterMetadata agreed = metadata.current();

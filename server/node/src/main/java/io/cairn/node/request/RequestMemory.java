@@ -20,10 +20,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Accounts for the memory that one call of the client port holds, and refuses the call if that does
- * not fit. While a request arrives, it holds network buffers, which count towards {@link
- * PartialRequests}. Once parsed it holds heap, which counts towards {@link OpenCalls} until the
- * call ends or its service asks for the next request. Used by the event loop of the call's
- * connection, except for the synchronized methods.
+ * not fit. Used by the event loop of the call's connection, except for the synchronized methods. A
+ * request counts against two limits of the node, one after the other:
+ *
+ * <ul>
+ *   <li>While it arrives, it holds network buffers, which count towards {@link PartialRequests}.
+ *       When those run short, <i>large</i> requests are refused first.
+ *   <li>Once parsed it holds heap, which counts towards {@link OpenCalls} until the call ends or its
+ *       service asks for the next request. An open call also has a fixed cost there.
+ * </ul>
  */
 public final class RequestMemory extends ServerStreamTracer {
   private static final Context.Key<RequestMemory> CURRENT = Context.key("arrival");
@@ -31,19 +36,25 @@ public final class RequestMemory extends ServerStreamTracer {
   /** A request up to this size is not counted in the network buffers. */
   private static final long FREE_BYTES = 512;
 
-  /** A single request counts as large beyond this size. */
+  /** In a call with only one request, that request counts as large beyond this size. */
   private static final long SMALL_BYTES = 4 << 10;
 
   /**
-   * A stream's request counts as large beyond this size. The Java client's pipelined messages are
-   * smaller.
+   * In a call with a stream of requests, a request counts as large beyond this size. It is higher
+   * because a refusal ends the stream with all its operations. The Java client's pipelined messages
+   * stay below it.
    */
   private static final long BATCH_BYTES = 128 << 10;
 
-  /** The native memory of a compressed request that has not been read yet. */
+  /**
+   * The native memory of the decompressor (inflater) of a compressed request that is not read yet.
+   */
   private static final long INFLATER_BYTES = 8 << 10;
 
-  /** The heap of a request that {@link OpenCalls#CALL_BYTES} includes. */
+  /**
+   * The fixed cost of a call, {@link OpenCalls#CALL_BYTES}, covers a request of this size. Only the
+   * heap beyond it is counted in addition.
+   */
   private static final long INCLUDED_BYTES = 512;
 
   private static final FailureStatus TOO_MANY_PARTS =
@@ -66,8 +77,14 @@ public final class RequestMemory extends ServerStreamTracer {
   private long countedBytes;
 
   private boolean isRefused;
-  private long heldBytes; // guarded by this
-  private boolean isReleased; // guarded by this
+
+  /** The heap that this call has reserved in {@link OpenCalls}. Guarded by this. */
+  private long heldBytes;
+
+  /**
+   * True once the call has ended or was handed over, and reserves nothing more. Guarded by this.
+   */
+  private boolean isReleased;
 
   RequestMemory(PartialRequests partial, OpenCalls open, LimitCounts counts) {
     this.partial = partial;
@@ -103,14 +120,15 @@ public final class RequestMemory extends ServerStreamTracer {
   public void inboundWireSize(long more) {
     arrivedBytes += more;
     if (call != null && arrivedBytes > FREE_BYTES) {
-      // The first frame may be the whole request. A refusal ends a stream with all its operations.
+      // A request never counts as large in its first HTTP/2 frame, which may be all of it.
       count(more, arrivedBytes > more && arrivedBytes > (isStream() ? BATCH_BYTES : SMALL_BYTES));
     }
   }
 
   /**
-   * Counts the inflater of a compressed request, whose plain size is still unknown. gRPC keeps a
-   * single request in its buffers until the client has ended the call.
+   * Called when a request has arrived completely. A negative {@code plainBytes} means that it is
+   * compressed, and then its inflater is counted too. The inflater may live long, because in a call
+   * with only one request, gRPC keeps that request unread until the client has finished sending.
    */
   @Override
   public void inboundMessageRead(int number, long wireBytes, long plainBytes) {
@@ -148,7 +166,10 @@ public final class RequestMemory extends ServerStreamTracer {
     arrivedBytes = 0;
   }
 
-  /** Reserves the heap of a request in place of the last one. Returns false if it was refused. */
+  /**
+   * Reserves the heap of a request, and releases that of the call's previous request. If it does
+   * not fit, refuses the call and returns false.
+   */
   boolean holdOrRefuse(long requestBytes) {
     boolean fits = tryHold(requestBytes);
     if (!fits) {

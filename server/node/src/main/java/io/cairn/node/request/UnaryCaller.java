@@ -19,8 +19,15 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives the answer to a request that came as a single gRPC call. An answer that its client does
- * not read can be evicted to make room for other calls, like the results of a stream.
+ * Receives the answer to a request that came as a single gRPC call, and sends it to the client. It
+ * also protects the node in two ways.
+ *
+ * <p>It tells whether the call should be refused unserved (<i>shed</i>). When an event loop falls
+ * behind, requests wait undecoded in their connection's <i>input queue</i>, and gRPC does not count
+ * that wait towards their timeout. This class does.
+ *
+ * <p>It also watches a large answer until the call ends. If the client does not read the answer,
+ * the node can <i>evict</i> it, that is, reset the call to free the memory for other calls.
  */
 public final class UnaryCaller<R> implements Caller<R>, Admission.Results {
   private final ServerCallStreamObserver<R> observer;
@@ -33,7 +40,11 @@ public final class UnaryCaller<R> implements Caller<R>, Admission.Results {
   /** True if the call used up its timeout in its connection's input queue. */
   private final boolean isLate;
 
-  /** True if that queue is a standing queue, which means that the node is overloaded. */
+  /**
+   * True if that queue is a standing queue: both this call and the one at the head of the queue
+   * when it came have waited for more than half of this call's timeout. That means overload, not a
+   * burst.
+   */
   private final boolean isBacklogged;
 
   /** Cancelling this context resets the HTTP/2 stream. */
@@ -46,11 +57,19 @@ public final class UnaryCaller<R> implements Caller<R>, Admission.Results {
   private @Nullable Runnable onEnd;
   private boolean ended;
   private int answerBytes;
-  private int window; // the stream's flow-control window at the last check
-  private long movedNanos; // when the answer was sent, or that window last changed
 
   /**
-   * @param leaving contains this call while a large answer is on its way
+   * The stream's HTTP/2 flow-control window at the last check. A change means that the client
+   * reads.
+   */
+  private int window;
+
+  /** When the answer was sent, or that window last changed. */
+  private long movedNanos;
+
+  /**
+   * @param leaving the calls that the node may evict. This call is in the set from when it sends a
+   *     large answer until it ends.
    */
   public UnaryCaller(StreamObserver<R> observer, Timer timer, Set<Admission.Results> leaving) {
     this.observer = (ServerCallStreamObserver<R>) observer;
@@ -80,9 +99,10 @@ public final class UnaryCaller<R> implements Caller<R>, Admission.Results {
   }
 
   /**
-   * True if the call is to be refused because of its {@link InputWait}. A standing backlog sheds
-   * only work that costs more than a refusal. So a read may still be answered from memory, but has
-   * no time left for the disk.
+   * True if the call is to be refused because of its time in the input queue. A late call always
+   * is. A standing queue sheds only work that costs more than a refusal, so it sheds a write at
+   * once. A read may still be answered from memory, but its deadline is set to its arrival, which
+   * leaves it no time for the disk.
    */
   boolean isShed(CallDefinition.Access access) {
     return isLate || (isBacklogged && access == CallDefinition.Access.WRITE);

@@ -19,8 +19,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes a shard's committed records to its store. The replica queues them here, and each
- * <i>turn</i> applies one batch, on a thread of the node's {@link Appliers}. The applier can also
- * open a cursor on the store at an exact offset ({@link #cursorAt(long)}), by ending a batch there.
+ * <i>turn</i> applies one batch, on a thread of the node's {@link Appliers}. An applier has at most
+ * one turn at a time.
+ *
+ * <p>A caller can also ask for a cursor on the store at an exact offset ({@link #cursorAt(long)}).
+ * The applier then ends a batch at that offset, and opens the cursor before it applies any more.
  *
  * <p>While the store is full or busy, it tries again later, because the log has the data. It holds
  * no thread meanwhile. After any other error of the store it has the {@link ReplicaStore} reopened,
@@ -32,10 +35,13 @@ final class Applier {
    * A request for a cursor on the store as it is after the first record that reaches the offset.
    * The batch ends with that record.
    */
-  private record Halt(
+  private record CursorRequest(
       long offset, Supplier<StoreCursor> opener, CompletableFuture<@Nullable StoreCursor> cursor) {}
 
-  /** Buffers are freed this often, so that they go to the shards that are busy now. */
+  /**
+   * The writer keeps the buffers of a batch for the next one. They are freed after this many ticks
+   * (10 s), so that the node's budget for them goes to the shards that are busy now.
+   */
   private static final int KEEP_TICKS = 200;
 
   private final int shard;
@@ -48,17 +54,19 @@ final class Applier {
   private final Consumer<Input> reports;
 
   private final ConcurrentLinkedQueue<LogRecord> queue = new ConcurrentLinkedQueue<>();
-  private final ConcurrentLinkedQueue<Halt> halts = new ConcurrentLinkedQueue<>();
+  private final ConcurrentLinkedQueue<CursorRequest> cursorRequests = new ConcurrentLinkedQueue<>();
   private final Runnable turn = this::turn;
 
   /** True from when a turn is handed to the threads until it has ended. */
   private final AtomicBoolean hasTurn = new AtomicBoolean();
 
+  /** True if a turn was asked for since the last one began, so that another must follow. */
   private volatile boolean wantsTurn;
+
   private volatile boolean isStopping;
   private volatile int backlog;
 
-  /** The size of the writer's buffers, as charged to the {@link Appliers}. */
+  /** The size of the writer's buffers, as charged to the node's budget in {@link Appliers#keep}. */
   private volatile long keptBytes;
 
   private volatile long workedNanos; // written by the thread that has the turn
@@ -77,7 +85,10 @@ final class Applier {
 
   private long appliedOffset;
 
-  /** Where the last record of the batch begins; -1 while the batch is empty. */
+  /**
+   * The offset at which the last record of the batch begins; -1 while the batch is empty. If it is
+   * set when a turn begins, the store has refused the batch, and the turn retries it unchanged.
+   */
   private long lastBaseOffset = -1;
 
   /** True once stopped or failed. No later record may then reach the store. */
@@ -206,8 +217,9 @@ final class Applier {
   private boolean applyBatch() {
     boolean isRetry = lastBaseOffset >= 0;
     while (!isRetry && !writer.isFull() && !queue.isEmpty()) {
-      // Asked after the queue: a halt that came before the next record is then seen.
-      if (isAtHalt()) {
+      // This is checked after the queue was found to have a record, so that a request that came
+      // before that record cannot be missed.
+      if (isAtRequestedOffset()) {
         if (last != null) {
           break;
         }
@@ -246,17 +258,21 @@ final class Applier {
     return true;
   }
 
-  private boolean isAtHalt() {
-    return isAwaited() && halts.stream().anyMatch(halt -> halt.offset <= writer.endOffset());
+  /** True if the batch has reached the offset of a waiting request, and so must end here. */
+  private boolean isAtRequestedOffset() {
+    return isAwaited() && cursorRequests.stream().anyMatch(request -> request.offset <= writer.endOffset());
   }
 
-  /** Answers the halts that the store has reached. Call it only when the batch is applied. */
+  /** Answers the requests whose offset the store has reached. The batch must have been applied. */
   private void openReachedCursors() {
     if (isAwaited()) {
       long end = writer.endOffset();
-      for (Halt halt : halts) {
-        if (halt.offset <= end) {
-          openCursor(halt, lastBaseOffset >= 0 && lastBaseOffset < halt.offset ? end : halt.offset);
+      for (CursorRequest request : cursorRequests) {
+        if (request.offset <= end) {
+          // Records are applied whole. If the last one spans offsets 10 to 20, a request for 15
+          // gets the store at 20. In all other cases the store must be exactly at the requested
+          // offset.
+          openCursor(request, lastBaseOffset >= 0 && lastBaseOffset < request.offset ? end : request.offset);
         }
       }
     }
@@ -264,7 +280,7 @@ final class Applier {
 
   /** True while a caller of {@link #cursorAt} waits. */
   boolean isAwaited() {
-    return !halts.isEmpty();
+    return !cursorRequests.isEmpty();
   }
 
   /**
@@ -273,7 +289,7 @@ final class Applier {
    * cancels the future.
    */
   CompletableFuture<@Nullable StoreCursor> cursorAt(long offset) {
-    Halt wanted = addHalt(offset, () -> store.current().scanUncached(ScanRange.all()));
+    CursorRequest wanted = addRequest(offset, () -> store.current().scanUncached(ScanRange.all()));
     try {
       if (store.current().appliedOffset() >= offset) {
         openCursor(wanted, offset);
@@ -287,22 +303,25 @@ final class Applier {
 
   /** Like {@link #cursorAt(long)}, for a scan. The calling thread does not touch the store. */
   CompletableFuture<@Nullable StoreCursor> cursorAt(long offset, ScanRange range) {
-    Halt wanted = addHalt(offset, () -> store.current().scan(range));
+    CursorRequest wanted = addRequest(offset, () -> store.current().scan(range));
     askForTurn();
     return wanted.cursor;
   }
 
-  private Halt addHalt(long offset, Supplier<StoreCursor> opener) {
-    Halt wanted = new Halt(offset, opener, new CompletableFuture<>());
-    halts.add(wanted);
-    var _ = wanted.cursor.whenComplete((cursor, failure) -> halts.remove(wanted));
+  private CursorRequest addRequest(long offset, Supplier<StoreCursor> opener) {
+    CursorRequest wanted = new CursorRequest(offset, opener, new CompletableFuture<>());
+    cursorRequests.add(wanted);
+    var _ = wanted.cursor.whenComplete((cursor, failure) -> cursorRequests.remove(wanted));
     return wanted;
   }
 
-  private void openCursor(Halt wanted, long appliedOffset) {
+  /**
+   * Completes the request with a cursor, or with null if the store is not at the expected offset.
+   */
+  private void openCursor(CursorRequest wanted, long expectedOffset) {
     try {
       StoreCursor cursor = wanted.opener.get();
-      if (cursor.appliedOffset() != appliedOffset || !wanted.cursor.complete(cursor)) {
+      if (cursor.appliedOffset() != expectedOffset || !wanted.cursor.complete(cursor)) {
         cursor.close();
         wanted.cursor.complete(null);
       }
@@ -326,7 +345,7 @@ final class Applier {
       isRefused = work();
     }
     ended = true;
-    halts.forEach(halt -> halt.cursor.complete(null));
+    cursorRequests.forEach(request -> request.cursor.complete(null));
     writer.close();
     forgetBuffers();
   }

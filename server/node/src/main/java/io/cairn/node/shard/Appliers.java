@@ -10,7 +10,16 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** The threads that run the {@link Applier}s of all shards, and the memory of their batches. */
+/**
+ * The threads on which the {@link Applier}s of all shards write committed records to their stores,
+ * and the limits that those shards share.
+ *
+ * <p>Each shard collects records into a batch before it applies them, and decides at each
+ * <i>tick</i> (50 ms) whether to wait longer. Two limits bear on that decision. Only a few shards
+ * per tick may apply a <i>small batch</i>, one that is not full and not yet due, because each batch
+ * costs a wake-up and a call of RocksDB. And the shards that have a <i>stream</i>, a sustained flow
+ * of writes, collect larger batches, for which they share a fixed amount of memory.
+ */
 final class Appliers implements AutoCloseable {
   /** How many shards may apply a small batch in one tick. */
   static final int SMALL_BATCHES_PER_TICK = 4;
@@ -21,15 +30,26 @@ final class Appliers implements AutoCloseable {
   private final AtomicInteger smallBatches = new AtomicInteger(SMALL_BATCHES_PER_TICK);
 
   private final Listener listener;
+
+  /** The budget for the buffers that appliers keep from one batch to the next. */
   private final Account buffers;
 
-  /** The records that all streams may hold back. Most memory stays free for a burst of writes. */
+  /**
+   * The bytes of records that all shards with a stream may collect together. It is an eighth of the
+   * memory for unapplied records, so that most of that stays free for a burst of writes.
+   */
   private final long streamBytes;
 
+  /** The number of shards that have reported a stream in this tick so far. */
   private final AtomicInteger streams = new AtomicInteger();
+
+  /** The number of shards that reported a stream in the previous tick. */
   private volatile int lastStreams;
 
-  /** Hears of each batch before its replica does. */
+  /**
+   * Is told of each applied batch before the shard's replica is. It gets the epoch and the end
+   * offset of the batch, and the heap size of its records.
+   */
   interface Listener {
     void onApplied(int shard, CommitMark mark, long memoryBytes);
   }
@@ -67,7 +87,11 @@ final class Appliers implements AutoCloseable {
     lastStreams = streams.getAndSet(0);
   }
 
-  /** Counts a shard that has a stream of writes in this tick. Returns what it may hold back. */
+  /**
+   * Counts a shard that has a stream in this tick, and returns its equal share of the memory for
+   * streams. The count of this tick is still incomplete, so that of the previous tick is used if it
+   * is higher.
+   */
   long takeStreamBytes() {
     return streamBytes / Math.max(lastStreams, streams.incrementAndGet());
   }

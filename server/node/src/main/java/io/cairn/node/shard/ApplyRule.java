@@ -6,11 +6,21 @@ import io.cairn.replication.core.record.OperationCursor;
 import java.util.function.LongSupplier;
 
 /**
- * Decides when a shard's committed records are applied to its store, if no call waits for that.
- * Until then readers find them in the pending tail. A batch costs a wake-up and a call of RocksDB,
- * so with many busy shards small batches wait for up to a second. A sustained <i>stream</i> of
- * writes gets large batches, which the store sorts, unless that would slow down scans. Used only by
- * the thread that runs the replica.
+ * Decides when a shard's committed records are applied to its store. Until then readers find them
+ * in the <i>pending tail</i>, an in-memory index. A batch costs a wake-up and a call of RocksDB, so
+ * waiting for a larger one saves CPU. Time is counted in ticks of 50 ms. Used only by the thread
+ * that runs the replica.
+ *
+ * <ul>
+ *   <li>Records are applied at once if a call waits for the store, or if they fill a batch.
+ *   <li>They are applied at every tick while the shard is in a <i>hurry</i> ({@link #HURRY_TICKS}),
+ *       or while the <i>sweep</i>, the leader's deletion of expired keys, needs them. The sweep
+ *       finds keys only in the store.
+ *   <li>A <i>stream</i>, a sustained flow of writes, gets large batches, which the store sorts. That
+ *       is switched off after a scan, because a long pending tail slows scans down.
+ *   <li>Otherwise a few of the node's shards may apply a small batch at each tick. With many busy
+ *       shards, the others wait for up to a second.
+ * </ul>
  */
 final class ApplyRule {
   /** The usual batch size. This many committed bytes are applied without waiting for a tick. */
@@ -28,7 +38,10 @@ final class ApplyRule {
    */
   static final int STREAM_TICK_BYTES = 1 << 10;
 
-  /** Batches stay small for this long after a call has needed the store or the whole tail. */
+  /**
+   * Batches stay small for this long after a call has waited for the store, or a scan has copied
+   * the entries of the pending tail.
+   */
   static final int READ_TICKS = 100;
 
   /** The longest time for which a committed record waits to be applied. */
@@ -41,20 +54,25 @@ final class ApplyRule {
    */
   static final int HURRY_TICKS = 60;
 
-  /** The sweep must find a key this long before it expires. That is twice the longest wait. */
+  /**
+   * A key <i>expires soon</i> if it has at most this time left. It must then reach the store
+   * quickly, so that the sweep finds it in time. This is twice the longest wait of a record.
+   */
   static final long NEAR_MILLIS = 2 * MAX_TICKS * Shards.TICK_MILLIS;
 
   private final Appliers appliers;
   private final OperationCursor cursor = new OperationCursor();
 
+  /** The shard's clock, on which expiry times are measured. */
   private final LongSupplier shardMillis;
 
-  /** Set by the leader's expiry sweep, which finds keys only in the store. */
-  private volatile boolean isSwept;
+  /** True while the sweep has keys to delete soon, and so needs the store to be up to date. */
+  private volatile boolean sweepNeedsStore;
 
   /** The committed bytes that wait for the next batch. */
   private long bytes;
 
+  /** The ticks for which those bytes have waited. */
   private int waitedTicks;
 
   /** The ticks that remain of {@link #HURRY_TICKS}. */
@@ -66,7 +84,10 @@ final class ApplyRule {
   /** The ticks that remain of {@link #READ_TICKS}. */
   private int readTicks;
 
+  /** The size at which a batch is full now. It is larger during a stream. */
   private long batchBytes = BATCH_BYTES;
+
+  /** True if the waiting records are to be applied even though the batch is not full. */
   private boolean isDue;
 
   ApplyRule(Appliers appliers, LongSupplier shardMillis) {
@@ -76,7 +97,7 @@ final class ApplyRule {
 
   /** Tells whether keys are about to be deleted for their expiry. May be called from any thread. */
   void onSweep(boolean needsStore) {
-    isSwept = needsStore;
+    sweepNeedsStore = needsStore;
   }
 
   void onCommitted(LogRecord record) {
@@ -84,11 +105,12 @@ final class ApplyRule {
     tickBytes += record.lengthBytes();
     cursor.wrap(record);
     while (cursor.next()) {
+      // An operation that only records the shard's clock has that time in its expiry field.
       boolean expiresSoon =
           cursor.expiryMillis() != 0
               && !cursor.hasClock()
               && cursor.expiryMillis() - shardMillis.getAsLong() <= NEAR_MILLIS;
-      // Only so many range deletes may be pending.
+      // Range deletes hurry too, because the pending tail may hold only a limited number of them.
       if (expiresSoon || cursor.kind() == Operation.Kind.DELETE_RANGE) {
         hurryTicks = HURRY_TICKS;
       }
@@ -101,6 +123,7 @@ final class ApplyRule {
     isDue = true;
   }
 
+  /** Called when a call has waited for the store, or a scan has copied the pending tail. */
   void onRead() {
     readTicks = READ_TICKS;
     batchBytes = BATCH_BYTES;
@@ -108,14 +131,14 @@ final class ApplyRule {
 
   void onTick() {
     boolean isStream =
-        tickBytes >= STREAM_TICK_BYTES && readTicks == 0 && hurryTicks == 0 && !isSwept;
+        tickBytes >= STREAM_TICK_BYTES && readTicks == 0 && hurryTicks == 0 && !sweepNeedsStore;
     long streamBytes = isStream ? Math.min(STREAM_BATCH_BYTES, appliers.takeStreamBytes()) : 0;
     batchBytes = Math.max(BATCH_BYTES, streamBytes);
     tickBytes = 0;
     readTicks = Math.max(0, readTicks - 1);
     if (bytes > 0) {
       isDue |=
-          isSwept
+          sweepNeedsStore
               || hurryTicks > 0
               || ++waitedTicks >= MAX_TICKS
               || (!isStream && appliers.takeSmallBatch());
@@ -123,7 +146,11 @@ final class ApplyRule {
     hurryTicks = Math.max(0, hurryTicks - 1);
   }
 
-  /** Returns true if the records are to be applied now, and then starts the next batch. */
+  /**
+   * Returns true if the records are to be applied now, and then starts the next batch.
+   *
+   * @param isAwaited true if something waits for the records to reach the store, or memory is short
+   */
   boolean takeBatch(boolean isAwaited) {
     if (isAwaited) {
       onRead();

@@ -20,9 +20,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Everything that the shards do with the node's disk: opens each shard's log and store, installs
- * snapshots, deletes shards, and keeps small files about them, such as their commit marks, epoch
- * history and damage. {@code DiskEngines} implements it, and tests substitute implementations that
- * fail.
+ * snapshots, deletes shards, and keeps small files about them. {@code DiskEngines} implements it,
+ * and tests substitute implementations that fail. The methods use these terms:
+ *
+ * <ul>
+ *   <li>A <i>commit mark</i> is the epoch and the offset up to which a log is known to be committed.
+ *   <li>A <i>history</i> lists the end offset of each epoch of a log. Comparing two histories shows
+ *       whether one replica has operations that the other lacks.
+ *   <li>Files are <i>set aside</i> by moving them to a folder of their own instead of deleting them,
+ *       so that an operator can salvage their keys.
+ *   <li>Records are <i>cut off</i> when a follower truncates its log, because its leader lacks them.
+ * </ul>
  */
 public interface Engines extends AutoCloseable {
 
@@ -49,7 +57,12 @@ public interface Engines extends AutoCloseable {
    */
   void noteCommitted(int shard, long endOffset) throws IOException;
 
-  /** See {@link CommitMarks#onApplied}. */
+  /**
+   * Notes the commit mark after a batch that the store has applied; see {@link
+   * CommitMarks#onApplied}.
+   *
+   * @param memoryBytes the heap size of the batch's records
+   */
   void onApplied(int shard, CommitMark mark, long memoryBytes);
 
   /** Returns a recent mark of {@link #onApplied}, also of an earlier process. */
@@ -71,17 +84,25 @@ public interface Engines extends AutoCloseable {
   ReplicaHistory mergedHistory(int shard);
 
   /**
-   * See {@link io.cairn.node.data.DamagedReplica#maybeSetAside}.
+   * Sets aside the log and the store of a closed shard that is about to be replaced or deleted,
+   * unless the successor has all their acknowledged writes. See {@link
+   * io.cairn.node.data.DamagedReplica#maybeSetAside}.
    *
    * @param successor the operations that the shard's other replicas, or a copy from them, are known
    *     to have
    */
   void maybeSetAside(int shard, ReplicaHistory successor) throws IOException;
 
-  /** True if {@link #maybeSetAside} would not set the files aside. */
+  /**
+   * True if the successor has all acknowledged writes of the shard's files, so that {@link
+   * #maybeSetAside} would not set them aside.
+   */
   boolean isPartOf(int shard, ReplicaHistory successor);
 
-  /** Deletes the store of a closed shard. Its log stays, and so prevents an empty replica. */
+  /**
+   * Deletes the store of a closed shard. Its log stays, so that the shard cannot be mistaken for a
+   * new, empty replica.
+   */
   void deleteStore(int shard) throws IOException;
 
   /**
@@ -129,7 +150,10 @@ public interface Engines extends AutoCloseable {
    */
   void settleCutOff(int shard, Effect.OfferSettled settled) throws IOException;
 
-  /** Keeps the report until the operator has reviewed it, or no write is missing any more. */
+  /**
+   * Saves a report that writes which may have been acknowledged were cut off. It is kept until the
+   * operator has reviewed it, or no write is missing any more.
+   */
   void reportInDoubt(int shard, Effect.InDoubt doubt) throws IOException;
 
   /** Returns the size and the free space of the disk that has the logs and the stores. */

@@ -11,16 +11,20 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The node's log thread. It appends the queued records of all shards, makes them durable with one
- * fsync of the journal, and tells the replicas. Records that come meanwhile form the next group.
+ * The node's log thread, which does a group commit across shards. It appends the queued records of
+ * all shards to their logs, makes them durable with one fsync, and tells the replicas. That one
+ * fsync is of the <i>journal</i>, a log of the whole node that gets a copy of the new records.
+ * Records that come meanwhile form the next group.
  *
- * <p>Work that would hold up the other shards goes to a pool: large records, new files, cuts, trims
- * and the wait for free space. Each log is in at most one of the two queues, once.
+ * <p>Work that would hold up the other shards goes to a thread pool: large records, starting a new
+ * log file, truncating a log's end, deleting its old files, and the wait for free space. A shard's
+ * log has at most one task at a time, either for the log thread or for the pool, which bounds both
+ * queues.
  */
 final class LogWriter extends Worker<ShardLog> {
   /**
-   * After a failover all logs need a new file. With hundreds of threads at work, heartbeats would
-   * be late, and the next failover would follow.
+   * Limits the pool, because after a failover all logs need a new file at once. With hundreds of
+   * threads at work, heartbeats would be late, and the next failover would follow.
    */
   private static final int POOL_THREADS = 16;
 
@@ -30,7 +34,10 @@ final class LogWriter extends Worker<ShardLog> {
   private final Engines engines;
   private final FailStop failStop;
   private final ScheduledThreadPoolExecutor pool;
+
+  /** The shards of the current group. {@link #logs} has the log of each at the same index. */
   private final List<ShardLog> appended = new ArrayList<>();
+
   private final List<ReplicaLog> logs = new ArrayList<>();
   private final Runnable wake = this::wake;
   private final Runnable finish = this::finish;
@@ -53,7 +60,10 @@ final class LogWriter extends Worker<ShardLog> {
     NodeThread.end(pool, CLOSE_SECONDS);
   }
 
-  /** Appends the log's records, with those that other logs get in the caller's round. */
+  /**
+   * Queues the log for the next group. The log thread is woken only when the calling thread has run
+   * all replicas that it has work for (its {@link Round}), so that their records share an fsync.
+   */
   void inGroup(ShardLog log) {
     put(log);
     Round.atEnd(wake);
@@ -81,12 +91,17 @@ final class LogWriter extends Worker<ShardLog> {
     Round.run(finish);
   }
 
+  /**
+   * Lets each log of the group report that its records are durable. A log whose records the journal
+   * did not take must first fsync its own file. If the group has several logs, that happens in the
+   * pool, so that the fsyncs run in parallel.
+   */
   private void finish() {
     for (int i = 0; i < appended.size(); i++) {
       ReplicaLog log = logs.get(i);
       if (appended.size() == 1 || log.durableEndOffset() == log.endOffset()) {
         appended.get(i).finishInGroup();
-      } else { // the journal did not take them, so the files are fsynced side by side
+      } else {
         inPool(appended.get(i)::finishInGroup, 0);
       }
     }

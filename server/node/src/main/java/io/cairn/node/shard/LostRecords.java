@@ -8,7 +8,15 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Saves the uncommitted records that a shard's log loses, and tells the operator. */
+/**
+ * Saves the records that a shard's log is about to lose, and tells the operator. A log loses
+ * records when its end is truncated (<i>cut off</i>) because a new leader lacks them, or when the
+ * whole log is deleted. They are not known to be committed, but clients may have been told that the
+ * {@code EVENTUAL} ones succeeded.
+ *
+ * <p>After a cut, the replica <i>offers</i> those writes to the new leader, which writes them again
+ * unless their keys have changed since. A failure to save anything here is only logged.
+ */
 record LostRecords(int shard, Engines engines, ShardMetrics metrics) {
   private static final Logger LOG = LoggerFactory.getLogger(LostRecords.class);
 
@@ -50,6 +58,7 @@ record LostRecords(int shard, Engines engines, ShardMetrics metrics) {
     return records.stream().mapToInt(LogRecord::count).sum();
   }
 
+  /** Saves a report for the operator that a cut removes writes which may have been acknowledged. */
   void report(Effect.InDoubt doubt) {
     try {
       engines.reportInDoubt(shard, doubt);
@@ -58,6 +67,11 @@ record LostRecords(int shard, Engines engines, ShardMetrics metrics) {
     }
   }
 
+  /**
+   * Records the leader's answer to an offer. Each write was <i>placed</i> (committed again),
+   * <i>superseded</i> (its key has a newer value), or <i>out of reach</i> (the leader can no longer
+   * tell whether there is a newer value).
+   */
   void settle(Effect.OfferSettled settled) {
     LOG.info(
         "Shard {}: of the operations that were cut off, the leader has committed {} again. {} were"

@@ -20,7 +20,9 @@ import java.util.function.Consumer;
  * responses to successful writes. A follower delays the report that its log is durable, and
  * therefore its <i>acknowledgements</i> to the leader. To the protocol these look like a slow
  * network and a slow disk. While the sweep that deletes expired keys is late, a leader also delays
- * the confirmations of new keys with a TTL. Each of the three delays has its own {@link Throttle}.
+ * the confirmations of new keys with a TTL. Each of the three delays has its own {@link Throttle}, a
+ * queue that lets its items out at a limited rate. A throttle is <i>open</i> while it has no limit
+ * and holds nothing, and is then bypassed.
  */
 final class Pacing {
   /**
@@ -30,8 +32,8 @@ final class Pacing {
   private static final long CONFIRMATION_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /**
-   * The longest delay of an acknowledgement: well within the pause in which a split waits for all
-   * acknowledgements.
+   * The longest delay of an acknowledgement. A split pauses the shard's writes for a limited time
+   * and waits for all acknowledgements, so the delay must be well below that time.
    */
   private static final long ACKNOWLEDGEMENT_MILLIS = 200;
 
@@ -44,11 +46,18 @@ final class Pacing {
   /** Confirmations of keys with a TTL. They pass through {@link #confirmations} afterwards. */
   private final Throttle<PendingWrite> expiring;
 
+  /**
+   * How many keys with a TTL may be confirmed per second, as the sweep has set it; 0 for no limit.
+   */
   private volatile double expiringPerSecond;
 
-  /** The bytes given to the log since its last report, which the next acknowledgement covers. */
+  /**
+   * The bytes given to the log since it last reported that it is durable. The throttle takes them
+   * as the size of the next acknowledgement.
+   */
   private long appendedBytes;
 
+  /** True if the store's backlog was high enough for throttling at the last {@link #release}. */
   private boolean isSlowed;
 
   /**
@@ -71,6 +80,8 @@ final class Pacing {
         new Throttle<>(CONFIRMATION_NANOS, answers, () -> delays.accept(Limit.COMPACTION));
     expiring =
         new Throttle<>(CONFIRMATION_NANOS, this::onLeftExpiring, () -> delays.accept(Limit.EXPIRY));
+    // A follower that lags for the lag timeout is removed from the in-sync replicas, so the delay
+    // stays below a quarter of that timeout. A held item may leave up to one tick late.
     long staysInSyncMillis = lagTimeoutMillis / 4 - Shards.TICK_MILLIS;
     acknowledgements =
         new Throttle<>(
@@ -79,6 +90,7 @@ final class Pacing {
             () -> delays.accept(Limit.COMPACTION));
   }
 
+  /** Takes a write whose result is known. Only a confirmation may be delayed, never a failure. */
   void onComplete(Effect.CompleteWrite complete, PendingWrite write) {
     boolean isConfirmed = complete.result() instanceof WriteResult.Confirmed;
     long unreadKeys = expiring.isOpen() ? 0 : unreadExpiringKeys(complete.proposal());
@@ -115,12 +127,14 @@ final class Pacing {
     expiringPerSecond = keysPerSecond;
   }
 
+  /** Counts the bytes of the records that the replica gives to its log. */
   void onForLog(Effect.ForLog effect) {
     if (effect instanceof Effect.Append append) {
       appendedBytes += append.record().lengthBytes();
     }
   }
 
+  /** Takes the log's report that records are durable, and passes it to the replica now or later. */
   void onDurable(Input.LogDurable durable, long nowNanos) {
     long bytes = appendedBytes;
     appendedBytes = 0;
@@ -132,7 +146,11 @@ final class Pacing {
     }
   }
 
-  /** Passes on what is due. Call it at the end of each turn. */
+  /**
+   * Passes on what is due. Call it each time that the replica has processed its queued events.
+   *
+   * @param backlog the work that the store's flushes and compactions have left, in files of level 0
+   */
   void release(int backlog, long nowNanos) {
     expiring.releaseAt(expiringPerSecond, nowNanos);
     if (backlog < Throttle.FIRST_BACKLOG && !isSlowed) {

@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A client's write or read that waits for a replica. It travels through the replica as the context
- * of a proposal or of a read barrier, and is answered once, on its {@link ReplyLane}.
+ * of a proposal (a write) or of a read barrier (a read's request for permission to answer). It is
+ * answered once, on its {@link ReplyLane}, which leads back to the thread on which it arrived.
  *
  * <p>{@code ReplicaDriver} records when the call was <i>taken</i> from the queue, <i>resumed</i>
  * after being blocked, <i>settled</i> (its result is known), and <i>released</i> by backpressure.
@@ -18,12 +19,17 @@ public abstract sealed class PendingCall extends Wait permits PendingWrite, Pend
   private final ReplyLane lane;
   private final long beganNanos;
 
-  /** The {@link LingerPolicy}'s era in which the call was handed to the replica, else 0. */
+  /**
+   * Lets the lane count its writes in flight, which decides whether new writes wait to form a
+   * larger record ({@link LingerPolicy}). The lane restarts that count when a shard stalls, and
+   * numbers the periods between restarts. This is the period in which the call was handed to the
+   * replica; 0 if the call was not counted.
+   */
   long era;
 
   // The call's progress through the replica, recorded by the thread that runs the replica
 
-  /** Null until the replica takes the call. */
+  /** The record of when the replica's disk and followers stalled. Null until it takes the call. */
   private @Nullable ReplicaStalls stalls;
 
   /**
@@ -38,7 +44,9 @@ public abstract sealed class PendingCall extends Wait permits PendingWrite, Pend
   /** The stage that finished last, and so completed the call. */
   private Stage endedBy = Stage.OTHER;
 
+  /** The node whose acknowledgement completed the call, if a follower's did. */
   private int endedByPeer = Breakdown.NO_PEER;
+
   private long takenNanos;
   private long resumedNanos;
   private long settledNanos;
@@ -126,7 +134,8 @@ public abstract sealed class PendingCall extends Wait permits PendingWrite, Pend
     }
     known.disk.explain(time, takenNanos, settledNanos, neededOffset);
     if (endedBy != Stage.FSYNC) { // otherwise the followers were done, or were not needed
-      // A read needs a heartbeat round of every follower, however much of the log that has.
+      // A read waits for the followers to confirm that this node still leads. So any stall of a
+      // follower counts, whatever the offset at which that follower was stuck.
       long offset = this instanceof PendingRead ? Long.MAX_VALUE : neededOffset;
       known.followers.explain(time, takenNanos, settledNanos, offset);
     }

@@ -8,17 +8,31 @@ import io.cairn.replication.core.replica.ReplicaStatus;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Notes when a replica waits long for its disk or for a follower, by watching its status. Used by
- * the thread that runs the replica, except for the stalls, which any thread reads.
+ * Records the <i>stalls</i> of a replica: the periods in which it waits long for an fsync or for a
+ * follower. A call that turns out slow looks them up to explain its time. The stalls are derived
+ * from the offsets in the replica's status, each time that the replica has processed its events (a
+ * <i>turn</i>) and at each tick (50 ms). It also feeds the metric of how long commits wait for
+ * followers.
+ *
+ * <p>Used by the thread that runs the replica. Any thread may read {@link #disk} and {@link
+ * #followers}.
  */
 final class ReplicaStalls {
   private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(Shards.TICK_MILLIS);
+
+  /** An fsync counts as a stall from this duration on. */
   private static final long SLOW_SYNC_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  /** A stall that a tick finds counts as lasting until the next tick, which may be late. */
+  /**
+   * A stall that is still going on at a tick is recorded as ending this far in the future, so that
+   * it covers the time until the next tick, even if that is late.
+   */
   private static final long AHEAD_NANOS = 2 * TICK_NANOS;
 
-  /** Under load, a healthy follower is often one tick behind. */
+  /**
+   * A follower counts as stalled from this lag on. Under load, a healthy one is often one tick
+   * behind.
+   */
   private static final int STALLED_TICKS = 2;
 
   final Stalls disk = new Stalls(Stage.FSYNC);
@@ -27,12 +41,16 @@ final class ReplicaStalls {
   private final ReplicaStatus status;
   private final ShardMetrics metrics;
 
-  /** Since when the log has had more than its durable end; 0 if it has not. */
+  /** Since when appended records have waited for the next fsync to end; 0 if all are durable. */
   private long syncingSinceNanos;
 
+  /** The log's durable end at the last turn. */
   private long durableEndOffset;
 
-  /** Since when the group that ends at {@link #replicatingOffset} has lacked only followers. */
+  /**
+   * Since when the records below {@link #replicatingOffset} have been durable on this leader but
+   * not committed, so that they wait only for followers; 0 if no such wait is being timed.
+   */
   private long replicatingSinceNanos;
 
   private long replicatingOffset;
@@ -58,7 +76,11 @@ final class ReplicaStalls {
     timeFollowers(nowNanos, durable);
   }
 
-  /** Times one group at a time, so the sum is the time for which commits waited for followers. */
+  /**
+   * Times the wait from when records are durable here until they are committed. Only one wait is
+   * timed at once, so the samples do not overlap, and add up to the time for which commits waited
+   * for followers.
+   */
   private void timeFollowers(long nowNanos, long durable) {
     boolean leads = status.role() == ReplicaStatus.Role.LEADER;
     long committed = status.highWatermark();
@@ -75,16 +97,16 @@ final class ReplicaStalls {
   /** Notes the stalls that still last, for the calls that time out meanwhile. */
   void onTick(long nowNanos) {
     maybeNoteSync(nowNanos, nowNanos + AHEAD_NANOS);
-    ReplicaStatus.Follower last = null;
+    ReplicaStatus.Follower slowest = null;
     for (ReplicaStatus.Follower follower : status.followers()) {
-      if (follower.inSync() && (last == null || follower.lagTicks() > last.lagTicks())) {
-        last = follower;
+      if (follower.inSync() && (slowest == null || follower.lagTicks() > slowest.lagTicks())) {
+        slowest = follower;
       }
     }
-    if (last != null && last.lagTicks() >= STALLED_TICKS) {
+    if (slowest != null && slowest.lagTicks() >= STALLED_TICKS) {
       // The lag counts from the first tick after the follower has stopped.
-      long sinceNanos = nowNanos - (last.lagTicks() + 1) * TICK_NANOS;
-      followers.add(sinceNanos, nowNanos + AHEAD_NANOS, last.ackedOffset(), last.nodeId());
+      long sinceNanos = nowNanos - (slowest.lagTicks() + 1) * TICK_NANOS;
+      followers.add(sinceNanos, nowNanos + AHEAD_NANOS, slowest.ackedOffset(), slowest.nodeId());
     }
   }
 

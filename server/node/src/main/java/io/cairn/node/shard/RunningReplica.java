@@ -68,10 +68,18 @@ final class RunningReplica {
   /** The most retries of a log read whose records the log thread has yet to append. */
   private static final int MAX_APPEND_RETRIES = 1_000;
 
+  /** The pause before a log read is tried again while the follower's connection is congested. */
   private static final long CONGESTION_MILLIS = 10;
+
+  /** Up to this many shards in the cluster, {@link #reportNews} wakes the replica at once. */
   private static final int FEW_SHARDS = 32;
+
+  /** Shortly before a split, the store is flushed whenever the log has grown by this much. */
   private static final long PRE_SPLIT_FLUSH_BYTES = 4 << 20;
+
   private static final long SAVE_COMMITTED_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  /** The pause between the retries of {@link #MAX_APPEND_RETRIES}. */
   private static final long APPEND_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   final Replica replica;
@@ -91,10 +99,18 @@ final class RunningReplica {
   final Applier applier;
   private final DiskFullHandover diskFullHandover = new DiskFullHandover();
   private volatile boolean started;
+
+  /** The first damage that was reported through {@link #onDamage}, or null. */
   private volatile @Nullable RuntimeException damage;
+
   private volatile boolean closed; // set under the lock, so that no flush meets a closed store
+
+  /** The end of the operations in the store's table files, as last reported to the replica. */
   private long reportedFlushedOffset;
+
+  /** The log's count of appended bytes at the store's last flush. */
   private long appendedBytesAtFlush;
+
   private long committedSavedAtNanos = System.nanoTime();
 
   /**
@@ -288,7 +304,8 @@ final class RunningReplica {
       return DamagedReplica.DIVERGED;
     }
     RuntimeException repeated = store.takeRepeatedFailureOrNull();
-    // A cluster member yields to a healthy replica, whatever keeps its store from working.
+    // The store has failed more than once. In a cluster that counts as damage whatever the cause,
+    // so that a healthy replica takes over. On a standalone node only corruption counts.
     if (repeated != null && (node.config.cluster() != null || DamagedShards.isCauseOf(repeated))) {
       return repeated.getMessage();
     }
@@ -302,10 +319,12 @@ final class RunningReplica {
     }
   }
 
+  /** Returns the end offset of each epoch of the log, by which replicas are compared. */
   ReplicaHistory history() {
     return node.engines.history(dependencies.shard(), log);
   }
 
+  /** Keeps the log from deleting the records that a copy of the store needs. */
   LogPins.Pin pinLog() {
     return shardLog.pin();
   }
@@ -320,8 +339,9 @@ final class RunningReplica {
   }
 
   /**
-   * The CRC of the record that ends at this offset. The log may grow meanwhile; then the next
-   * record holds that CRC.
+   * Returns the CRC of the record that ends at this offset. If that is the log's last record, the
+   * log knows its CRC, which is read twice to detect a concurrent append. Otherwise the next record
+   * has it, because each record stores the CRC of its predecessor.
    */
   private int previousCrc(long offset) {
     while (true) {
@@ -360,7 +380,7 @@ final class RunningReplica {
     return problems;
   }
 
-  /** True if another replica, whose disk is not full, may soon lead. */
+  /** True if another replica may soon take over as leader, because this node's disk is full. */
   boolean mayHandOver(long nowNanos) {
     ReplicaStatus status = replica.status();
     return status.isr().size() > 1
@@ -389,14 +409,14 @@ final class RunningReplica {
         : "The log of shard " + dependencies.shard() + " has stopped: " + failure.getMessage();
   }
 
-  /** See {@link ShardLog#outlivedOrNull}. */
+  /** Returns the damage that has stopped the log while the node keeps running, or null. */
   @Nullable RuntimeException logFailureOrNull() {
     return shardLog.outlivedOrNull();
   }
 
   /**
    * Flushes the store when the log has grown enough since the last flush, or is {@linkplain
-   * ShardLog#isAtRest at rest}. Then the log may delete the flushed records. Also saves the
+   * ShardLog#isAtRest idle}. Then the log may delete the flushed records. Also saves the
    * committed offset once a minute. Called by one thread at a time; may take long.
    *
    * @param soonSplit true if the shard is about to be split. During the split, calls wait for a
@@ -452,7 +472,8 @@ final class RunningReplica {
   void close() {
     synchronized (this) {
       if (closed) {
-        return; // the folder may hold a snapshot by now, to which this offset does not apply
+        // The committed offset must not be saved again: a snapshot may have replaced the files.
+        return;
       }
       closed = true;
     }

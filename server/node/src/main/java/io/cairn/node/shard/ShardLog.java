@@ -24,14 +24,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries out a replica's effects on its write-ahead log: appends, fsyncs, truncations
- * (<i>cuts</i>) and trims. It reports back to the replica how far the log is durable, and whether
- * it has space.
+ * Carries out a replica's effects on its write-ahead log: appends, fsyncs, <i>cuts</i>, which
+ * truncate the newest records, and <i>trims</i>, which delete the oldest. It reports back to the
+ * replica how far the log is durable, and whether it has space.
  *
  * <p>It runs in short tasks, called <i>turns</i>, on the threads of the {@link LogWriter}. Small
- * appends run on the log thread, in a group commit with other shards ({@link #appendInGroup}).
- * Anything slower runs in the pool ({@link #workAlone}). Only one turn runs at a time, so the state
- * needs no lock.
+ * appends run on the log thread ({@link #appendInGroup}), in a group commit with other shards: one
+ * fsync of the node's <i>journal</i>, which gets a copy of their records, makes all of them
+ * durable. Anything slower runs in the pool ({@link #workAlone}). Only one turn runs at a time, so
+ * the state needs no lock.
+ *
+ * <p>A log without writes still gets turns for <i>upkeep</i>: it trims what is no longer needed,
+ * and reports changes of free space. After a long idle time it <i>rests</i>, which means that it
+ * releases the disk space that it has preallocated for future records.
  *
  * <p>Its queue holds at most {@code log.max-unsynced-records} records, and one trim for each flush
  * of the store. Any failure is final: it is not retried, and it stops the node, unless the replica
@@ -41,11 +46,12 @@ import org.slf4j.LoggerFactory;
 final class ShardLog {
   private static final Logger LOG = LoggerFactory.getLogger(ShardLog.class);
 
-  /** After this time without a record, a log releases its reserved space. */
+  /** After this time without a record, a log rests. */
   private static final long REST_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /**
-   * The same while puts are refused, for a log above {@link #LARGE_BYTES}; see {@link #mayRest}.
+   * While puts are refused for lack of space, a log above {@link #LARGE_BYTES} rests after this
+   * time.
    */
   private static final long EARLY_REST_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -81,19 +87,25 @@ final class ShardLog {
   private volatile long spaceSinceNanos = System.nanoTime();
   private final AtomicLong appendedBytes = new AtomicLong();
 
-  /** The number of truncations so far. Each report of the durable offset carries it. */
+  /**
+   * The number of cuts so far. Each report of the durable offset carries it, so that the replica
+   * can tell a report from before a cut, which says nothing about the log after it.
+   */
   private int cuts;
 
-  /** The log's last epoch when its history was last saved. */
+  /**
+   * The log's last epoch when its <i>history</i>, the end offset of each epoch, was last saved. The
+   * history is saved before a trim, which deletes the records from which it is derived.
+   */
   private long savedEpoch;
 
-  /** The number of truncations ({@link #cuts}) before the group that is being appended. */
-  private int cutsReported;
+  /** The value of {@link #cuts} when the current turn began to carry out its effects. */
+  private int cutsBeforeTurn;
 
   /** The replica's latest decision about which records may be deleted. */
   private volatile Effect.TrimLog latestTrim = new Effect.TrimLog(0);
 
-  /** True if the first pending log operation is being retried after it found the disk full. */
+  /** True if the first of the {@link #effects} has found the disk full, and must be tried again. */
   private boolean isRetry;
 
   /** When the wait for free space began; 0 if the log does not wait. */
@@ -113,8 +125,15 @@ final class ShardLog {
   private int groupOperations;
   private long groupBytes;
 
+  /** The log's first offset, as last reported to the replica. */
   private volatile long reportedStartOffset;
+
+  /**
+   * When the running fsync, or the wait for free space, began; 0 if there is neither. The lowest
+   * bit of a real time is set, so that it is never 0.
+   */
   private volatile long syncBeganNanos;
+
   private volatile long appendedAtNanos = System.nanoTime();
   private volatile boolean resting;
 
@@ -202,7 +221,9 @@ final class ShardLog {
     long bytes = 0;
     for (int i = 0; i < effects.size(); i++) {
       if (effects.get(i) instanceof Effect.TrimLog trim && !log.canTrim(trimOffset(trim))) {
-        continue; // the retry window moves on with each tick, and seldom frees a file
+        // Such trims are frequent, because the window of writes that are kept to recognise retries
+        // moves on with each tick. They seldom free a whole file, and cost nothing otherwise.
+        continue;
       }
       if (!(effects.get(i) instanceof Effect.Append append) || !log.isQuick(append.record())) {
         return false;
@@ -389,7 +410,7 @@ final class ShardLog {
    */
   private void append() {
     long began = System.nanoTime();
-    cutsReported = cuts;
+    cutsBeforeTurn = cuts;
     groupRecords = 0;
     groupOperations = 0;
     groupBytes = 0;
@@ -422,7 +443,7 @@ final class ShardLog {
       metrics.synced(synced);
       appendedBytes.addAndGet(groupBytes);
       metrics.group(groupRecords, groupOperations, groupBytes);
-    } else if (cuts > cutsReported || log.startOffset() != reportedStartOffset) {
+    } else if (cuts > cutsBeforeTurn || log.startOffset() != reportedStartOffset) {
       reportDurable();
     }
     checkLog();
@@ -461,7 +482,7 @@ final class ShardLog {
 
   /**
    * Returns the offset below which records may be deleted. While space is short, no records are
-   * kept for followers outside the ISR, or for copies of the store.
+   * kept for followers that are out of sync, or for copies of the store that are already made.
    */
   private long trimOffset(Effect.TrimLog trim) {
     boolean isShort = log.isShortOfSpace();
@@ -474,7 +495,7 @@ final class ShardLog {
   }
 
   private void onCutLog(Effect.CutLog cut) {
-    if (!isRetry) {
+    if (!isRetry) { // the first attempt has already saved the records
       lost.keepBeforeCut(cut);
     }
     log.truncate(cut.endOffset());
@@ -482,8 +503,9 @@ final class ShardLog {
   }
 
   /**
-   * See {@link LostRecords#keepBeforeDeletion}. Called once at most, by the thread that steps the
-   * replica. That may be an event loop, so the pool does the work, and {@link #stop} waits for it.
+   * Saves records that may never have been committed, before the log is deleted ({@link
+   * LostRecords#keepBeforeDeletion}). Called once at most, by the thread that steps the replica.
+   * That may be an event loop, so the pool does the work, and {@link #stop} waits for it.
    */
   void keepLost(List<LogRecord> records) {
     CountDownLatch done = new CountDownLatch(1);

@@ -47,6 +47,11 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The node <i>knows</i> every shard of the cluster, but <i>holds</i> only those whose log and
  * store it has open. Thread-safe, except where a method names its thread.
+ *
+ * <p>Deleting a replica must not destroy the last copy of an acknowledged write. So the methods
+ * that delete take a <i>successor</i>: a summary of the operations that the shard's other replicas
+ * are known to have. Files that may have more than that are <i>set aside</i>, which moves them to a
+ * folder where an operator can salvage them.
  */
 public final class Shards {
 
@@ -57,7 +62,7 @@ public final class Shards {
   public static final long TICK_MILLIS = 50;
 
   /** All shards that this node holds or knows of, by their numbers. */
-  private final Map<Integer, Shard> open = new ConcurrentSkipListMap<>();
+  private final Map<Integer, Shard> known = new ConcurrentSkipListMap<>();
 
   /** Written only while shards are opened, and by the cluster's thread. */
   private volatile @Nullable ShardTable table;
@@ -66,7 +71,9 @@ public final class Shards {
   private final ReadWriteLock changing = new ReentrantReadWriteLock();
 
   private volatile boolean stopping;
-  private long operationsAtTick; // only for the thread that ticks
+
+  /** The reads and writes of all shards up to the last tick. Only for the thread that ticks. */
+  private long operationsAtTick;
 
   private final NodeMetrics metrics;
   private final Engines engines;
@@ -112,6 +119,7 @@ public final class Shards {
       ProcessId self) {
     Shards shards = new Shards(heap, engines, failStop, metrics, links, self);
     try {
+      // The shards that open first must leave enough of the memory budget for the others.
       shards.runtime.budget.expect(numbers.size());
       shards.holdAll(numbers);
       shards.runtime.budget.expect(0);
@@ -121,8 +129,10 @@ public final class Shards {
     }
     shards.runtime.start();
     shards.held().forEach(shard -> shard.slot().held().start());
-    shards.shard(0); // refuses requests if this node holds nothing
-    shards.table = ShardTable.unknown(shards.open.values());
+    // Until the metadata arrives, the table needs some shard that refuses the requests, even if this
+    // node holds none.
+    shards.shard(0);
+    shards.table = ShardTable.unknown(shards.known.values());
     return shards;
   }
 
@@ -162,7 +172,7 @@ public final class Shards {
 
   /** Returns a shard. This node need not hold it. */
   Shard shard(int number) {
-    return open.computeIfAbsent(number, _ -> new Shard(number, runtime.self, runtime.links));
+    return known.computeIfAbsent(number, _ -> new Shard(number, runtime.self, runtime.links));
   }
 
   /** Opens log and store of a shard. Returns null if they are too damaged for that. */
@@ -195,7 +205,7 @@ public final class Shards {
     if (replica == null) {
       return shard(number);
     }
-    synchronized (open) { // else a shard that is merged meanwhile may be forgotten while it runs
+    synchronized (known) { // else a shard that is merged meanwhile may be forgotten while it runs
       Shard shard = shard(number);
       shard.slot().hold(replica);
       return shard;
@@ -221,7 +231,10 @@ public final class Shards {
     }
   }
 
-  /** Closes and deletes a shard whose replica has withdrawn. */
+  /**
+   * Closes and deletes a shard that the cluster no longer keeps here, and whose replica has
+   * stopped.
+   */
   void delete(int number) throws IOException {
     delete(number, ReplicaHistory.of(table().metadata(), number), false);
   }
@@ -236,12 +249,17 @@ public final class Shards {
     delete(number, successor, successor.mayLackWritesOf(engines.commitMark(number)));
   }
 
+  /**
+   * @param isInDoubt true if the successor may lack writes that this replica has acknowledged
+   */
   private void delete(int number, ReplicaHistory successor, boolean isInDoubt) throws IOException {
     FormerShards former = table().metadata().former();
     MergedShard merged = former.mergedOrNull(number);
     if (merged != null && isHeld(number) && shard(number).log().lastEpoch() == merged.lastEpoch()) {
       engines.saveMergedHistory(number, shard(number).log(), former);
     }
+    // The shard was merged, and the shard that took its keys has since had a leader that may have
+    // missed the merge. Unless this replica is empty, it may then have the only copy of those keys.
     boolean isLastCopy =
         MergeSuccessors.of(table().metadata(), number).mayLackKeys()
             && !(isHeld(number) && isEmpty(shard(number).slot().held()));
@@ -285,18 +303,18 @@ public final class Shards {
   /** Rebuilds the {@link ShardTable} from this metadata, so that requests are routed by it. */
   void route(ClusterMetadata metadata) {
     metadata.shards().forEach((number, agreed) -> shard(number).slot().onKeys(agreed.keys()));
-    table = ShardTable.of(metadata, open.values());
+    table = ShardTable.of(metadata, known.values());
     forgetMerged(metadata);
   }
 
   private void forgetMerged(ClusterMetadata metadata) {
-    synchronized (open) {
-      open.keySet().removeIf(number -> metadata.isMerged(number) && !isHeld(number));
+    synchronized (known) {
+      known.keySet().removeIf(number -> metadata.isMerged(number) && !isHeld(number));
     }
   }
 
   boolean isHeld(int number) {
-    Shard shard = open.get(number);
+    Shard shard = known.get(number);
     return shard != null && shard.isHeld();
   }
 
@@ -330,7 +348,7 @@ public final class Shards {
   public void tick(int ticks) {
     long operations = 0;
     long held = 0;
-    for (Shard shard : open.values()) {
+    for (Shard shard : known.values()) {
       operations += shard.operations();
       held += shard.isHeld() ? 1 : 0;
     }
@@ -341,7 +359,7 @@ public final class Shards {
     }
     runtime.onTick();
     Round.run(() -> {
-      for (Shard shard : open.values()) {
+      for (Shard shard : known.values()) {
         for (int i = 0; i < ticks; i++) {
           shard.onTick();
         }
@@ -384,7 +402,7 @@ public final class Shards {
    * @param received true if a received snapshot replaces the shard's log and store
    */
   public void reopen(int number, boolean received) {
-    Shard shard = Invariant.checkPresent(open.get(number), "a shard that is reopened");
+    Shard shard = Invariant.checkPresent(known.get(number), "a shard that is reopened");
     unlessStopping(() -> {
       shard.slot().stop();
       shard.slot().close();
@@ -413,7 +431,9 @@ public final class Shards {
       }
       shard(number).slot().stop();
       shard(number).slot().close();
-      // A sound replica has compared its log with the leader's, and saved what was not committed.
+      // An undamaged replica has compared its log with the leader's, and saved what was not
+      // committed. So its files are examined only if its committed offset casts doubt on the
+      // successor.
       boolean isSound = damage.ofOrNull(number) == null;
       if ((!isSound || successor.mayLackWritesOf(engines.commitMark(number)))
           && !engines.isPartOf(number, successor)) {
@@ -422,7 +442,9 @@ public final class Shards {
       LOG.warn("Shard {}: its old store is deleted, because the copy needs the space", number);
       boolean isNoted = !isSound || damage.note(number, DamagedReplica.STORE_DELETED);
       engines.deleteStore(number);
-      if (!isNoted) { // the disk had no room for the note. Without it, a restart blames the disk
+      // The note says that the store was deleted on purpose; without it, a restart would blame the
+      // disk. If there was no room for the note before the deletion, there should be now.
+      if (!isNoted) {
         damage.note(number, DamagedReplica.STORE_DELETED);
       }
       return true;
@@ -454,17 +476,17 @@ public final class Shards {
 
   /** A live view of the shards that this node holds or knows of. */
   public Collection<Shard> known() {
-    return Collections.unmodifiableCollection(open.values());
+    return Collections.unmodifiableCollection(known.values());
   }
 
   /** The shards that this node holds. */
   public List<Shard> held() {
-    return open.values().stream().filter(Shard::isHeld).toList();
+    return known.values().stream().filter(Shard::isHeld).toList();
   }
 
   /** Returns a shard that this node holds or knows of, or null. */
   public @Nullable Shard openOrNull(int number) {
-    return open.get(number);
+    return known.get(number);
   }
 
   /** The numbers of the shards that have data on this node but never existed in the cluster. */
@@ -508,9 +530,9 @@ public final class Shards {
     openers.shutdown();
     changing.writeLock().lock();
     try {
-      open.values().forEach(shard -> shard.slot().stop());
+      known.values().forEach(shard -> shard.slot().stop());
       runtime.close();
-      open.values().forEach(shard -> shard.slot().close());
+      known.values().forEach(shard -> shard.slot().close());
       if (!failStop.hasFailed()) { // else a store may have stayed open
         awaitTasks.run();
       }

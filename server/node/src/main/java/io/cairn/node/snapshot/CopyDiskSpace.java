@@ -13,19 +13,25 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Makes disk space for a copy of a shard that a {@code SnapshotTransfer} receives from another
- * node. The replica's old store normally stays until the copy is complete. It is deleted earlier
- * only if all of this holds (I16):
+ * node. The replica's old store normally stays until the copy is complete. Deleting it earlier must
+ * not lose an acknowledged write (invariant I16), so that happens only if all of this holds:
  *
  * <ul>
- *   <li>The copy does not fit beside it, and does fit in its place.
- *   <li>The replica {@linkplain ReplicaRepairs#isDispensable is dispensable}.
- *   <li>The history of the copy has every write that the replica may have acknowledged.
+ *   <li>The copy does not fit beside the old store, or fits only by using the disk's reserve, and
+ *       deleting the old store would make up the difference.
+ *   <li>The replica {@linkplain ReplicaRepairs#isDispensable is dispensable}: it is out of sync, and
+ *       two other replicas run and are in sync.
+ *   <li>The copy has every write that the replica may have acknowledged.
  * </ul>
  *
- * A copy that still does not fit is refused, because it would fill the disk of all shards in vain.
+ * <p>A copy that still does not fit is refused, because it would fill the disk of all shards in
+ * vain.
  */
 final class CopyDiskSpace {
-  /** Each request costs its source a flush, so a refused copy is seldom requested again. */
+  /**
+   * A refused copy is not requested again for this long, unless enough space becomes free. Each
+   * request makes the sending node flush its store.
+   */
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final int shard;
@@ -35,7 +41,10 @@ final class CopyDiskSpace {
   private final SnapshotFetcher.Replicas replicas;
 
   private volatile @Nullable String problem;
+
+  /** The bytes that the last refused copy still needed. */
   private long refusedBytes;
+
   private long refusedNanos;
 
   /**
@@ -53,13 +62,15 @@ final class CopyDiskSpace {
   /**
    * Makes room for the bytes of a copy that have yet to arrive.
    *
+   * @param successor a summary of the operations that the copy has
    * @throws IOException if they do not fit
    */
   void make(long bytes, ReplicaHistory successor, ClusterMetadata metadata) throws IOException {
     long spareBytes = replicas.freeBytes() - bytes;
     long lackingBytes = spareBytes < 0 ? -spareBytes : reserveBytes - spareBytes;
     String obstacle = lackingBytes > 0 ? deleteStore(lackingBytes, successor, metadata) : null;
-    if (lackingBytes > 0 && obstacle == null) { // measure: a split may still share the files
+    if (lackingBytes > 0 && obstacle == null) {
+      // Measured again, because files that the other half of a split still links free no space.
       spareBytes = replicas.freeBytes() - bytes;
     }
     if (spareBytes >= 0) {
@@ -94,8 +105,9 @@ final class CopyDiskSpace {
   }
 
   /**
-   * A file that is shared with the other half of a split counts by its share. If neither half
-   * counted it, two that both need a copy would wait for each other.
+   * Returns the size of the old store. After a split, both halves have hard links to the same
+   * files, and such a file counts with its size divided by the number of links. If it did not count
+   * at all, two halves that both need a copy would each wait for the other to delete its store.
    */
   private long storeBytes() throws IOException {
     return Files.notExists(store)
@@ -112,7 +124,10 @@ final class CopyDiskSpace {
         && replicas.freeBytes() < refusedBytes;
   }
 
-  /** True if a refused copy must give up its files, because the node has no room for puts. */
+  /**
+   * True if the files received so far of a refused copy must be deleted, because the free space is
+   * below the reserve, so that all shards refuse puts.
+   */
   boolean blocksOtherShards() {
     return isLacking() && replicas.freeBytes() < reserveBytes;
   }

@@ -51,6 +51,11 @@ import org.jspecify.annotations.Nullable;
  * transfer is interrupted, the next one reuses the files that both copies have in common, also
  * after a restart. When the shard is next opened, even after a crash, {@link #install} replaces its
  * log and store by a complete copy.
+ *
+ * <p>A copy's <i>position</i> is the offset up to which it has applied the log, with the epoch and
+ * the CRC of the record that ends there. The shard's new, empty log continues from that position.
+ * The copy's <i>history</i> is the end offset of each epoch that it contains, which shows whether
+ * it has all the writes of the replica that it replaces.
  */
 public final class ReceivedSnapshot implements AutoCloseable {
 
@@ -109,6 +114,7 @@ public final class ReceivedSnapshot implements AutoCloseable {
     return Files.exists(directory) && Files.notExists(directory.resolve(COMPLETE));
   }
 
+  /** Begins a new copy, and deletes all received files except those that it reuses. */
   private void startOver(Collection<String> reused) throws IOException {
     close();
     markIncomplete(); // an attempt to complete it may have failed late
@@ -218,7 +224,8 @@ public final class ReceivedSnapshot implements AutoCloseable {
         content.crc.update(buffer.flip());
       }
       contents.put(name, content);
-      StoreVerifier.verifyFile(file); // now, while the source keeps no log for this node
+      // Verified before the transfer, during which the source must keep its log for this node.
+      StoreVerifier.verifyFile(file);
       content.isVerified = true;
     } catch (ClosedChannelException stopping) {
       throw stopping;
@@ -243,7 +250,12 @@ public final class ReceivedSnapshot implements AutoCloseable {
     }
   }
 
-  /** Notes what {@link #successorOrNull} needs. */
+  /**
+   * Notes what {@link #successorOrNull} needs, to be saved when the copy is complete. The property
+   * {@code forced-epoch} is the newest epoch whose leader may have lacked committed records.
+   *
+   * @param isRepair true if the copy replaces a damaged replica
+   */
   void describe(ReplicaHistory history, boolean isRepair) {
     description =
         "history="
@@ -317,8 +329,9 @@ public final class ReceivedSnapshot implements AutoCloseable {
   }
 
   /**
-   * Fsyncs and verifies the file that was written last. If all files were verified at the end, the
-   * source's log could move past a large copy meanwhile.
+   * Fsyncs and verifies the file that was written last. Verifying all files of a large copy at the
+   * end would take so long that the source might meanwhile delete the log records that follow the
+   * copy.
    */
   private void closeFile() throws IOException {
     FileChannel channel = open;
@@ -409,8 +422,13 @@ public final class ReceivedSnapshot implements AutoCloseable {
   }
 
   /**
-   * Returns the history of a complete copy that is about to replace a damaged replica. Null if
-   * there is none, or if {@link #install} has already replaced the store.
+   * Returns the history of a complete copy, if the replica that it is about to replace may have
+   * acknowledged writes that the copy lacks. The caller must then examine the old files, and
+   * preserve them if need be, before {@link #install}. That is the case if the replica is damaged,
+   * or if the copy's history does not rule it out. Null otherwise, and also if there is no complete
+   * copy, or {@code install} has already replaced the store.
+   *
+   * @param mark the epoch and offset up to which the old replica's log is known to be committed
    */
   public static @Nullable ReplicaHistory successorOrNull(
       DataDirectory directory, int shard, CommitMark mark) throws IOException {
@@ -451,7 +469,8 @@ public final class ReceivedSnapshot implements AutoCloseable {
       return null;
     }
     Path received = snapshot.resolve("store");
-    if (Files.exists(received)) { // first, because the old store may take the space for the rest
+    // The store is replaced first, because the later steps may need the space of the old one.
+    if (Files.exists(received)) {
       Path store = snapshot.resolveSibling("store");
       DurableFiles.delete(store);
       DurableFiles.moveWithoutFsync(received, store);

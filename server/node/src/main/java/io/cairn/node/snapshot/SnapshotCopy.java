@@ -34,12 +34,17 @@ final class SnapshotCopy implements AutoCloseable {
   private final Shard shard;
   private final int receiver;
 
-  /** The store's applied offset before its {@link SplitLeftovers} were dropped for this copy. */
+  /**
+   * The store's applied offset when work on this copy began, before the source compacted away the
+   * keys that earlier splits had given to other shards ({@link SplitLeftovers}). A split at this
+   * offset or a later one may have left such keys in the copy.
+   */
   private final long begunOffset;
 
   private final Path directory;
   private final LogPins.Pin pin;
   private final ReplicaLog log;
+  /** Where the copy ends in the log: its applied offset, and the last record's CRC and epoch. */
   private final Shard.Copy position;
   private final List<String> files;
 
@@ -47,6 +52,10 @@ final class SnapshotCopy implements AutoCloseable {
   private Map<String, Long> reusedBytes = Map.of();
 
   private final long totalBytes;
+  /**
+   * The epochs of the shard's log, and where each ends. The receiver compares them with its own, to
+   * learn whether replacing its replica could lose writes.
+   */
   private final ReplicaHistory history;
 
   private SnapshotCopy(
@@ -133,6 +142,10 @@ final class SnapshotCopy implements AutoCloseable {
     return file.endsWith(".sst") && links(directory.resolve(file)) == 1;
   }
 
+  /**
+   * True if the store has applied a split since this copy began. The copy may then have keys that
+   * belong to another shard, so the source abandons it and makes a new one.
+   */
   boolean predatesSplit(SplitLeftovers leftovers) {
     return leftovers.isSplitBetween(shard.number(), begunOffset, shard.status().appliedOffset());
   }
@@ -141,6 +154,11 @@ final class SnapshotCopy implements AutoCloseable {
     return header(reusedBytes.keySet());
   }
 
+  /**
+   * Returns the message that describes the copy to its receiver, and precedes the files.
+   *
+   * @param reused the files of an earlier copy that the receiver is to keep
+   */
   SnapshotHeader header(Set<String> reused) {
     return headerWith(history)
         .setSnapshotId(id)
@@ -152,7 +170,7 @@ final class SnapshotCopy implements AutoCloseable {
         .build();
   }
 
-  /** Begins a header. {@link #historyOf} reads its history. */
+  /** Returns a header that has only the history so far. {@link #historyOf} is the inverse. */
   static SnapshotHeader.Builder headerWith(ReplicaHistory history) {
     SnapshotHeader.Builder header = SnapshotHeader.newBuilder();
     for (ReplicaLog.EpochStart start : history.starts()) {
@@ -161,6 +179,12 @@ final class SnapshotCopy implements AutoCloseable {
     return header.putAllEpochStartCrcs(history.startCrcs());
   }
 
+  /**
+   * Returns the history that a header describes, up to the end of its copy.
+   *
+   * @param agreed the shard's entry in the cluster metadata, or null if it has none. It supplies
+   *     the <i>doubtful epoch</i>: the newest one whose leader may have lacked committed records.
+   */
   static ReplicaHistory historyOf(SnapshotHeader header, @Nullable ShardMetadata agreed) {
     return ReplicaHistory.of(
             header.getHistoryList().stream()

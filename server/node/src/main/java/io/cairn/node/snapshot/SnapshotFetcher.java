@@ -45,6 +45,12 @@ import org.slf4j.LoggerFactory;
  * first, because it keeps the log records that follow the copy, then the other in-sync replicas
  * ({@link SourceChoice}). If an operator forces this node to lead the shard meanwhile, it keeps its
  * own data.
+ *
+ * <p>The <i>source</i> is the node that sends a copy. A copy may take several calls, and the files
+ * of an interrupted call stay on disk, even through a restart. Every replica has table files of its
+ * own, so only the node that sent those files, their <i>origin</i>, can continue them.
+ *
+ * <p>A variable named {@code agreed} holds a shard's entry in the cluster metadata.
  */
 public final class SnapshotFetcher implements AutoCloseable {
 
@@ -56,12 +62,19 @@ public final class SnapshotFetcher implements AutoCloseable {
      */
     void reopen(int shard, boolean received);
 
-    /** See {@link io.cairn.node.shard.Shards#deleteStore}. */
+    /**
+     * Deletes the replica's old store, to make room for the copy. Returns false instead if the
+     * replica may have acknowledged a write that the copy lacks.
+     *
+     * @param successor the history of the copy: its epochs, and the offset at which each ends
+     */
     boolean deleteStore(int shard, ReplicaHistory successor) throws IOException;
 
     /**
-     * Returns the newest epoch that the replica was told of. A copy of a later one may lack keys
-     * that the replica has yet to give to a new shard (I17).
+     * Returns the shard's newest epoch that the replica has learned from the metadata. A copy from
+     * a later epoch is refused, because the shard may have been split meanwhile. That copy would
+     * lack the keys that were split off, and a replica must keep them until the new shard has them
+     * on the same node (invariant I17).
      */
     long toldEpoch(int shard);
 
@@ -72,7 +85,8 @@ public final class SnapshotFetcher implements AutoCloseable {
   /**
    * @param bytesPerSecond the rate at which a source is expected to send
    * @param reserveBytes the free space below which the node refuses puts
-   * @param waitMillis see {@link SnapshotCall}
+   * @param waitMillis the time between two pings of the source during a {@link SnapshotCall}, and
+   *     the unit of that call's timeouts
    */
   public record Limits(long bytesPerSecond, long reserveBytes, long waitMillis) {
     public Limits(long bytesPerSecond, long reserveBytes) {
@@ -92,9 +106,12 @@ public final class SnapshotFetcher implements AutoCloseable {
   private final MetadataQuorum quorum;
   private final Replicas replicas;
   private final FailStop failStop;
+  /** Identifies this node and its process in each request. */
   private final Hello hello;
   private final Limits limits;
+  /** The gRPC context of all calls, so that {@link #close} can cancel a running one. */
   private final Context.CancellableContext context = Context.ROOT.withCancellation();
+  /** By shard, the copies that have begun, and are neither complete nor given up. */
   private final Map<Integer, SnapshotTransfer> unfinished = new ConcurrentSkipListMap<>();
   private final NodeThread thread;
 
@@ -198,6 +215,10 @@ public final class SnapshotFetcher implements AutoCloseable {
         });
   }
 
+  /**
+   * Makes one call for the shard's copy, and queues another attempt unless the copy is then
+   * complete. Gives the copy up if the metadata shows that it is no longer needed.
+   */
   private void attempt(int shard) throws IOException, InterruptedException {
     boolean isCurrent = isRegistered();
     boolean isInSync = isInSync(shard);
@@ -230,7 +251,11 @@ public final class SnapshotFetcher implements AutoCloseable {
     reopen(shard, received, true);
   }
 
-  /** Reopens the shard. Retries while the disk is full, until the node stops. */
+  /**
+   * Reopens the shard. Retries while the disk is full, until the node stops.
+   *
+   * @param warns true for the first try, so that a full disk is logged only once
+   */
   private void reopen(int shard, boolean received, boolean warns) {
     try {
       replicas.reopen(shard, received);
@@ -245,14 +270,26 @@ public final class SnapshotFetcher implements AutoCloseable {
     }
   }
 
-  /** Does the job of {@link RepairHost#copy}. */
+  /**
+   * Fetches and verifies a copy that is to replace a damaged replica, for {@link RepairHost#copy}.
+   * The copy must be of the shard's current epoch, and have all that the leader's log had when the
+   * repair began. The damaged files stay, and the shard is not reopened.
+   *
+   * @param then receives DONE, DAMAGED if the leader's copy is damaged, or FAILED if a later try
+   *     may succeed
+   */
   public void fetchForRepair(ShardMetadata agreed, Consumer<RepairHost.Outcome> then) {
     later(agreed.shard(), 0, () -> beginRepair(agreed, then));
   }
 
   /**
-   * Asks the leader, unless a follower can continue the received files. The leader then only says
-   * how much that follower's copy must have.
+   * Chooses the source of a repair. That is normally the leader, which applies its whole log before
+   * it makes the copy, so the copy is sure to be recent enough.
+   *
+   * <p>If an earlier transfer has left files from a follower, that follower may continue them
+   * instead. The leader is then asked only for the header of a copy. Its applied offset is the
+   * least that the follower's copy must have, and the follower gets {@link #APPLY_MILLIS} to reach
+   * it.
    */
   private void beginRepair(ShardMetadata agreed, Consumer<RepairHost.Outcome> then)
       throws IOException, InterruptedException {
@@ -302,8 +339,13 @@ public final class SnapshotFetcher implements AutoCloseable {
   }
 
   /**
-   * Asks the leader what it has of a shard, and reports null if it does not tell now. If the shard
-   * was merged, the nodes that held it may know more than the metadata.
+   * Asks the leader for a shard's history: its epochs, and the offset at which each ends. A node
+   * compares that with its own replica, to learn whether deleting the replica could lose writes.
+   * Reports null if the leader does not answer now.
+   *
+   * <p>A shard that was merged into another has no leader, and the metadata keeps only its last
+   * epoch. The other nodes are then asked, because those that held the shard may know its earlier
+   * epochs.
    */
   public void fetchHistory(int shard, Consumer<@Nullable ReplicaHistory> then) {
     later(shard, 0, () -> then.accept(historyOrNull(shard, quorum.current())));
@@ -327,6 +369,7 @@ public final class SnapshotFetcher implements AutoCloseable {
     return last;
   }
 
+  /** Asks a node for the header of a copy, without the files. Returns null if that fails. */
   private @Nullable SnapshotHeader headerOrNull(int shard, int node) throws InterruptedException {
     Channel channel = node == NodeMetadata.NONE ? null : channels.channelOrNull(node);
     if (channel == null) {
@@ -355,8 +398,8 @@ public final class SnapshotFetcher implements AutoCloseable {
   }
 
   /**
-   * True once the metadata names this process. Until then it may be an old version, and is not
-   * acted on.
+   * True once the metadata names this process, and not an earlier run of the node. Until then this
+   * node's view of the metadata may be outdated, so no copy is given up because of it.
    */
   private boolean isRegistered() {
     NodeMetadata self = quorum.current().nodes().get(hello.getNodeId());
@@ -373,6 +416,7 @@ public final class SnapshotFetcher implements AutoCloseable {
     return self != null && agreed != null && agreed.isr().stream().anyMatch(self::holds);
   }
 
+  /** True if the metadata says that this node is to hold a replica of the shard. */
   private boolean isWanted(int shard) {
     ShardMetadata agreed = quorum.current().shards().get(shard);
     return agreed != null && agreed.involves(hello.getNodeId());

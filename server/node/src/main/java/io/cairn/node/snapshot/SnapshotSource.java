@@ -49,16 +49,33 @@ import org.slf4j.LoggerFactory;
  * there. When the disk is short of space, the copy is abandoned instead. Its receiver then asks for
  * a new copy, and gets only the files that have changed. The same happens when the shard is split
  * ({@link SplitLeftovers}).
+ *
+ * <p>A <i>copy</i> is a checkpoint of one shard's store ({@link SnapshotCopy}). The receiver makes
+ * one streaming call, and gets a header that describes the copy, the files in chunks, and an end
+ * marker. A request can vary this in three ways:
+ *
+ * <ul>
+ *   <li>It names the file and offset at which an earlier call broke off. If that call's copy is
+ *       still kept, the source continues there.
+ *   <li>With {@code whole_log}, the copy must have all that the log has now. Only the leader
+ *       answers such a request, which serves the repair of a damaged replica.
+ *   <li>With {@code header_only}, no files are sent. The receiver only wants the applied offset and
+ *       the <i>history</i>: the shard's epochs, and the offset at which each ends.
+ * </ul>
  */
 public final class SnapshotSource implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotSource.class);
+  /** How often the sender checks whether the network can take more. */
   private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+  /** How often the copies are checked for a reason to abandon them, such as a full disk. */
   private static final long SPACE_CHECK_MILLIS = 200;
 
   /** How often a waiting receiver gets a sign of life while its copy is prepared. */
   private static final long HEADER_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  /** A call fails if its receiver takes no data for this long. */
   private static final long STALLED_SECONDS = 30;
+  /** The longest wait for the store to apply the whole log. */
   private static final long APPLIED_SECONDS = 10;
 
   /**
@@ -72,6 +89,7 @@ public final class SnapshotSource implements AutoCloseable {
   private final Path directory;
   private final long bytesPerSecond;
   private final NodeThread sender;
+  /** Runs the compactions of {@link #dropLeftovers}, so that the sender can show signs of life. */
   private final NodeThread compactor;
 
   /** Copies whose call ended early, and when it did. Used only by the sender's thread. */
@@ -79,7 +97,9 @@ public final class SnapshotSource implements AutoCloseable {
 
   private final SplitLeftovers leftovers;
   private final FileMatcher matcher = new FileMatcher();
+  /** When {@link #reuse} began, or last sent a preliminary header. */
   private long headerNanos;
+  /** When {@link #checkSpace} last checked. */
   private long checkedNanos = System.nanoTime();
 
   /** Each node's newest call. A node makes one at a time, so it has given up its earlier calls. */
@@ -138,6 +158,8 @@ public final class SnapshotSource implements AutoCloseable {
     if (receiver.isCancelled()) {
       return;
     }
+    // A shard that was merged into another has no store any more, but this node may have saved its
+    // history. That is enough for a request that wants only the header.
     ReplicaHistory former =
         request.getHeaderOnly() ? mergedHistories.apply(request.getShard()) : ReplicaHistory.NONE;
     if (former.lastEpoch() > 0) {
@@ -254,8 +276,10 @@ public final class SnapshotSource implements AutoCloseable {
   }
 
   /**
-   * Compares the copy with the receiver's files. A receiver gives up if nothing arrives, so it gets
-   * preliminary headers meanwhile. Each lets it delete the files that are known to differ.
+   * Compares a new copy with the files that the receiver has of an earlier one, so that equal bytes
+   * are not sent again. The comparison can take long, and a receiver gives up if nothing arrives,
+   * so it gets a preliminary header about once a second. Each header lists the files that may still
+   * be equal, and the receiver can delete the others.
    */
   private void reuse(
       SnapshotCopy copy,
@@ -298,6 +322,7 @@ public final class SnapshotSource implements AutoCloseable {
     return null;
   }
 
+  /** Polls {@link #expireResumable} until this copy has been resumed or deleted. */
   private void watchResumable(SnapshotCopy copy) {
     expireResumable();
     if (resumable.containsKey(copy) && !closed) {
@@ -305,6 +330,10 @@ public final class SnapshotSource implements AutoCloseable {
     }
   }
 
+  /**
+   * Deletes the copies of interrupted calls that have waited too long for their receiver, that the
+   * disk has no room for, that the log no longer continues, or that predate a split.
+   */
   private void expireResumable() {
     long now = System.nanoTime();
     for (SnapshotCopy copy : List.copyOf(resumable.keySet())) {
@@ -335,7 +364,10 @@ public final class SnapshotSource implements AutoCloseable {
     }
   }
 
-  /** Waits until the network can take more. Throws if the copy must give way. */
+  /**
+   * Waits until the network can take more. Throws if the receiver is gone or stalled, or if the
+   * copy must be abandoned ({@link #checkSpace}).
+   */
   private void await(SnapshotCopy copy, ServerCallStreamObserver<SnapshotPart> receiver)
       throws IOException {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(STALLED_SECONDS);
@@ -350,6 +382,10 @@ public final class SnapshotSource implements AutoCloseable {
     }
   }
 
+  /**
+   * Throws if the copy that is being sent must be abandoned: the shard was split, the log has
+   * dropped the records that follow the copy, or the disk needs the space of the copy's files.
+   */
   private void checkSpace(SnapshotCopy copy) throws IOException {
     if (System.nanoTime() - checkedNanos > TimeUnit.MILLISECONDS.toNanos(SPACE_CHECK_MILLIS)) {
       checkedNanos = System.nanoTime();

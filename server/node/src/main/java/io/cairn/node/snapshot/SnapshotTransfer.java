@@ -29,27 +29,34 @@ import org.slf4j.LoggerFactory;
 final class SnapshotTransfer {
 
   /**
-   * The oldest log position that an acceptable copy may have. A repair needs all that the leader's
-   * log had when it began. Any other transfer accepts {@link #ANY}.
+   * The oldest log position that an acceptable copy may have. A <i>repair</i>, which replaces a
+   * damaged replica, needs all that the leader's log had when the repair began. Any other transfer
+   * accepts {@link #ANY}. So an epoch above 0 also marks the transfer as a repair.
    *
    * @param epoch of the copy's last record
-   * @param appliedOffset 0 if the source is the leader, which applies its whole log before it makes
-   *     the copy
+   * @param appliedOffset the least applied offset of a follower's copy. It is 0 if the source is
+   *     the leader, which is asked to apply its whole log before it makes the copy.
    */
   record Least(long epoch, long appliedOffset) {
     static final Least ANY = new Least(0, 0);
   }
 
+  /** The result of one call. */
   enum Outcome {
+    /** The copy is complete and verified. */
     WHOLE,
+    /** The call has failed, or its copy was refused. A later call may succeed. */
     INTERRUPTED,
+    /** The source's store or the files that it has sent are damaged. */
     DAMAGED
   }
 
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotTransfer.class);
 
   private final int shard;
+  /** The folder into which the copy is received. */
   private final Path files;
+  /** Identifies this node and its process in each request. */
   private final Hello hello;
   private final MetadataQuorum quorum;
   private final SnapshotFetcher.Replicas replicas;
@@ -82,7 +89,11 @@ final class SnapshotTransfer {
     return shard;
   }
 
-  /** Returns the node that can continue the received files, or {@link NodeMetadata#NONE}. */
+  /**
+   * Returns the <i>origin</i>, the node that has sent the files received so far, or {@link
+   * NodeMetadata#NONE}. No other node can continue them, because each replica has its own table
+   * files.
+   */
   int origin() {
     return choice.origin();
   }
@@ -91,7 +102,7 @@ final class SnapshotTransfer {
     return snapshot.receivedBytes();
   }
 
-  /** See {@link CopyDiskSpace#problemOrNull}. May be called from any thread. */
+  /** Returns why the copy does not fit on the disk, or null. May be called from any thread. */
   @Nullable String problemOrNull() {
     return diskSpace.problemOrNull();
   }
@@ -115,6 +126,7 @@ final class SnapshotTransfer {
       LOG.info("Shard {} was copied from node {}", shard, source);
       return Outcome.WHOLE;
     } catch (StatusException | IOException | StoreException failed) {
+      // A read error of this node's own disk says nothing about the source's data.
       boolean isOwnDisk = failed instanceof StoreException unread && unread.isReadError();
       if ((DamagedShards.isCauseOf(failed) && !isOwnDisk)
           || Status.fromThrowable(failed).getCode() == Status.Code.DATA_LOSS) {
@@ -135,6 +147,7 @@ final class SnapshotTransfer {
           source,
           failed.getMessage());
       choice.onInterrupted(source, snapshot.receivedBytes());
+      // If the copy does not fit and the node has no room for puts, the received files must go.
       if (diskSpace.blocksOtherShards()) {
         SnapshotSource.delete(files);
       }
@@ -180,13 +193,22 @@ final class SnapshotTransfer {
     return request.build();
   }
 
-  /** Throws unless the offered copy is to be received. */
+  /**
+   * Throws unless the offered copy is to be received. It must be recent enough, must not be from an
+   * epoch that this node does not know yet, and must fit on the disk, for which the replica's old
+   * store may be deleted. A copy from another node than the {@link #origin} is also refused while
+   * the origin is given time to return.
+   *
+   * @param history the epochs of the copy, and the offset at which each ends
+   */
   private void admit(SnapshotHeader header, ReplicaHistory history, int source, Least least)
       throws IOException {
     if (header.getPreviousEpoch() < least.epoch
         || header.getAppliedOffset() < least.appliedOffset) {
       throw new IOException("the copy is older than the leader's log");
     }
+    // A later epoch may follow a split. Its copy would lack the keys that were split off, which
+    // this replica must keep until the new shard has them on this node.
     if (header.getPreviousEpoch() > (least.epoch > 0 ? least.epoch : replicas.toldEpoch(shard))) {
       throw new IOException("the copy is of an epoch that this node has yet to hear of");
     }

@@ -5,11 +5,15 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Chooses the node that is asked for the copy of one shard. Each replica has table files of its
- * own, so only the <i>origin</i> of the received files can continue them.
+ * Chooses the node that is asked for the copy of one shard's store. A copy may take several calls.
+ * The <i>origin</i> is the node that has sent the files received so far. Each replica has table
+ * files of its own, so only the origin can continue them, and a change to another node starts the
+ * copy from the beginning.
  *
- * <p>If the origin fails, it is therefore awaited for as long as it would take to fetch those files
- * again. The wait begins when another node answers: until then, the fault may be this node's own.
+ * <p>If the origin fails, this node therefore waits for it as long as it would take to fetch those
+ * files again: 100 s for 1,000 MiB at 10 MiB/s. The wait begins when another node offers its copy,
+ * because until then the fault may be this node's own. Other nodes' copies are refused during the
+ * wait.
  */
 final class SourceChoice {
   /** The calls to the origin that may fail in a row before another node is tried. */
@@ -17,12 +21,18 @@ final class SourceChoice {
 
   private final long bytesPerSecond;
   private int origin;
+  /** The node that was chosen last. The sources are tried in turn, beginning after this one. */
   private int last = NodeMetadata.NONE;
+  /** The calls to the origin that have failed since the last progress. */
   private int failedCalls;
 
-  /** The most that has been here of the origin's files. A copy makes progress if it gets beyond. */
+  /**
+   * The most bytes that this node has had of the origin's files. An interrupted call counts as
+   * progress only if it ends with more.
+   */
   private long mostBytes;
 
+  /** True once the wait for the origin has begun, also after its end. Progress resets it. */
   private boolean hasWaitBegun;
   private long waitEndNanos;
 

@@ -6,18 +6,28 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Batches wake-ups: within a <i>round</i>, a thread defers waking other threads until it has
- * stepped all replicas that it has work for. The log thread, each link and each lane are then woken
- * once, and find the work of all shards.
+ * Batches wake-ups. A <i>round</i> is a stretch of one thread's work, during which the thread does
+ * not wake other threads, but collects the wake-ups ({@link #atEnd}) and runs each once at the end.
+ * For example, an event loop that has read writes for ten shards first runs all ten replicas. The
+ * log thread is then woken once, and finds the records of all shards. The threads that send
+ * messages to other nodes and responses to clients are woken once too.
  *
- * <p>Within a round, a thread must not wait for anything.
+ * <p>A round is either one call of {@link #run}, or one pass of an event loop ({@link
+ * #eachPassOf}).
+ *
+ * <p>Within a round, a thread must not wait for anything: the thread that it waits for may not have
+ * been woken yet.
  */
 public final class Round {
 
   private static final ThreadLocal<@Nullable Round> CURRENT = new ThreadLocal<>();
 
   private final List<Runnable> wakeUps = new ArrayList<>();
-  private Runnable planEnd = () -> {};
+  /**
+   * Queues the end of the round on the thread's event loop. Called at a round's first wake-up. Does
+   * nothing within {@link #run}, which ends its round by itself.
+   */
+  private Runnable scheduleEnd = () -> {};
 
   private Round() {}
 
@@ -36,9 +46,12 @@ public final class Round {
   }
 
   /**
-   * Makes each pass of an event loop, or of another single thread with a queue, a round. Its end
-   * takes two tasks, and so comes after all tasks that were queued while the loop read its
-   * connections.
+   * Makes each pass of an event loop, or of another single thread with a queue, a round. In a pass,
+   * the loop reads its connections and then runs its queued tasks.
+   *
+   * <p>The first wake-up of a pass queues a task, which only queues a second task, and that one
+   * ends the round. The loop may queue more work behind the first task while it goes on reading.
+   * The detour puts the end behind that work too, so that its wake-ups join the same round.
    */
   public static void eachPassOf(Executor loop, FailStop failStop) {
     Round round = new Round();
@@ -51,7 +64,7 @@ public final class Round {
           }
         };
     Runnable queueEnd = () -> loop.execute(end);
-    round.planEnd = () -> loop.execute(queueEnd);
+    round.scheduleEnd = () -> loop.execute(queueEnd);
     loop.execute(() -> CURRENT.set(round));
   }
 
@@ -67,12 +80,16 @@ public final class Round {
     } else if (!round.wakeUps.contains(wakeUp)) {
       round.wakeUps.add(wakeUp);
       if (round.wakeUps.size() == 1) {
-        round.planEnd.run();
+        round.scheduleEnd.run();
       }
     }
   }
 
-  /** Ends the rounds of this thread's passes. Call it before its queue begins to drop tasks. */
+  /**
+   * Runs this thread's deferred wake-ups, and makes later ones run at once. A thread that uses
+   * {@link #eachPassOf} must call it before its queue begins to drop tasks, as at a shutdown,
+   * because the task that ends the round would be dropped too.
+   */
   public static void leave() {
     Round round = CURRENT.get();
     CURRENT.set(null);

@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * thread, because an interrupt would close the file channel during an fsync.
  */
 public abstract class Worker<T> {
+  /** How often the worker's own thread tries to get the turn when it is about to end. */
   private static final long TURN_POLL_NANOS = 100_000L;
   private static final long DEFAULT_IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -38,20 +39,31 @@ public abstract class Worker<T> {
   private final String name;
   private final FailStop failStop;
   private final long idleNanos;
+  /**
+   * The worker's own thread. It is <i>away</i> while it does not exist: before it is first woken,
+   * and after it has <i>rested</i>, that is, ended for lack of work. Waking it then starts a new
+   * one.
+   */
   private final OnDemandThread thread;
+  /** Wakes the thread when the node fails, so that it calls {@link #end}. */
   private final Runnable wakeUp;
   private final @Nullable Executor helpers;
+  /** True while a task waits in the queue of the helpers, so that no second one is added. */
   private final AtomicBoolean isHelpAsked = new AtomicBoolean();
 
   /** Held by the thread that does the work. */
   private final AtomicBoolean turn = new AtomicBoolean();
 
   private final List<T> items = new ArrayList<>(); // guarded by turn
+  /** True if {@link #work} has thrown within {@link #workOrWake}. {@link #end} is then skipped. */
   private boolean broken; // guarded by turn
   private volatile boolean started;
+  /** True while the worker's own thread is parked, or is about to park. */
   private volatile boolean sleeping;
 
+  /** Set by {@link #stop}: the thread is to process what is queued, and then end for good. */
   private volatile boolean stopping;
+  /** True once {@link #end} has been called. No item is processed from then on. */
   private volatile boolean ended;
 
   protected Worker(String name, FailStop failStop) {
@@ -84,11 +96,12 @@ public abstract class Worker<T> {
   protected abstract void work(List<T> items);
 
   /**
-   * Called when the thread ends, unless this worker's own work failed. Called again for items that
-   * are put into the queue later, by the thread that puts them.
+   * Called when the worker ends for good, after {@link #stop} or a failure of the node, unless this
+   * worker's own work failed. A thread that only rests does not call it. Called again for items
+   * that are put into the queue later, by the thread that puts them.
    *
-   * @param undone items that nobody will process; at the end of the thread there are none unless
-   *     the node has failed
+   * @param undone items that nobody will process; in the first call there are none unless the node
+   *     has failed
    */
   protected void end(List<T> undone) {}
 
@@ -105,7 +118,11 @@ public abstract class Worker<T> {
     queue.add(item);
   }
 
-  /** Wakes the thread if there is something to do. */
+  /**
+   * Has another thread process the queue, unless it is empty: a helper if there are helpers and the
+   * worker's own thread is away, and otherwise that thread. After the worker has ended, passes the
+   * items to {@link #end} instead.
+   */
   public final void wake() {
     if (ended) {
       endAgain();
@@ -186,10 +203,15 @@ public abstract class Worker<T> {
     thread.join();
   }
 
+  /**
+   * The body of the worker's own thread. Works and sleeps until it rests, is stopped, or the node
+   * fails. In the last two cases it takes the turn for good, and calls {@link #end}.
+   */
   private void loop() {
     try {
       while (!failStop.hasFailed()) {
-        boolean last = stopping;
+        // Read before the queue, so that all items that were put before stop() are processed.
+        boolean wasStopping = stopping;
         if (turn.compareAndSet(false, true)) {
           boolean worked;
           try {
@@ -197,7 +219,7 @@ public abstract class Worker<T> {
           } finally {
             turn.set(false);
           }
-          if (!worked && last) {
+          if (!worked && wasStopping) {
             break;
           } else if (worked) {
             continue;
@@ -247,6 +269,7 @@ public abstract class Worker<T> {
     return !rests;
   }
 
+  /** True if the worker's own thread has something to do, and so must not sleep or rest. */
   private boolean isNeeded() {
     // The thread that is doing the work wakes this one afterwards.
     boolean isDue = !queue.isEmpty() && !turn.get();

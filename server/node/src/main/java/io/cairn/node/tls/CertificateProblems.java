@@ -30,7 +30,10 @@ final class CertificateProblems {
   /** The tags of DNS names and IP addresses among alternative names. */
   private static final Set<Object> HOST_TAGS = Set.of(2, 7);
 
-  /** The hosts by which others call. Empty for a single node without {@code advertise}. */
+  /**
+   * The host names or addresses by which clients and other nodes call this node, and which its
+   * certificate must therefore have. Empty for a single node without {@code advertise}.
+   */
   private final Set<String> hosts = new TreeSet<>();
 
   private final Address listen;
@@ -50,6 +53,7 @@ final class CertificateProblems {
     }
   }
 
+  /** Returns the reasons that these files have by themselves, whatever files came before. */
   List<String> of(Certificates files) {
     List<String> flaws = new ArrayList<>();
     Instant now = Instant.now();
@@ -88,7 +92,14 @@ final class CertificateProblems {
     return flaws;
   }
 
-  /** Returns a problem that the renewal would add, or null. */
+  /**
+   * Returns a problem that the renewal would add, or null. A reason that the files in use have too
+   * does not count. Some changes are suspicious only in comparison with those files, such as a
+   * certificate that is suddenly self-signed.
+   *
+   * @param former the files in use
+   * @param next the renewed files
+   */
   @Nullable String addedOrNull(Certificates former, Certificates next) {
     List<String> added = of(next);
     if (!added.isEmpty()) {
@@ -97,7 +108,8 @@ final class CertificateProblems {
     if (!added.isEmpty()) {
       return added.getFirst();
     }
-    // The other nodes still use the CAs that this node had before.
+    // The other nodes still use the CAs that this node had before. So the former files stand in for
+    // them, and judge whether the renewed certificate is a node's. An objection is why it is not.
     String objection = !hasPeers ? null : former.rule.objectionOrNull(next.chain, former);
     if (objection != null && former.peers != null && former.peers.acceptNode(next.chain)) {
       return objection + ", so other nodes would refuse it";
@@ -118,6 +130,20 @@ final class CertificateProblems {
   /**
    * True if the renewed chain seems to lack an intermediate certificate. This is a guess: the node
    * does not know whom its clients trust, only that the former chain satisfied them.
+   *
+   * <p>The guess looks at the <i>top</i>, the last certificate of the renewed chain. A certificate
+   * is <i>above</i> another if it has signed that one, or has the same key. The first rule that
+   * applies decides:
+   *
+   * <ul>
+   *   <li>Nothing is missing if the top is a root, or has the same issuer as the former top.
+   *   <li>An issuer is missing if the former chain had another certificate above the top, which the
+   *       renewal has left out.
+   *   <li>If none of the node's trusted CAs is above the top, an issuer is missing only if the
+   *       chain is a single certificate.
+   *   <li>Otherwise an issuer is missing if each of those CAs is an intermediate with a further
+   *       trusted CA above it. Clients may trust only that higher CA.
+   * </ul>
    */
   private static boolean lacksIssuer(Certificates former, Certificates next) {
     X509Certificate top = next.top();
@@ -129,6 +155,7 @@ final class CertificateProblems {
     if (!CertificateAuthorities.above(former.chain, top).stream().allMatch(top::equals)) {
       return true;
     }
+    // Each CA counts as above itself, so a size above 1 means that there is a further one.
     return issuers.isEmpty()
         ? next.chain.size() == 1
         : issuers.stream()
@@ -148,8 +175,10 @@ final class CertificateProblems {
   }
 
   /**
-   * Returns a host that clients may use and the renewal lacks, or null. Unless the former
-   * certificate had the host of {@code listen}, clients may use any host that it had.
+   * Returns a reason if the renewal lacks a host that clients may use, or null. This is for a node
+   * whose settings name no such host. If the former certificate was valid for the host of {@code
+   * listen}, clients are assumed to use that one. Otherwise they may use any host that the former
+   * certificate had.
    */
   private @Nullable String droppedHostOrNull(Certificates former, Certificates next) {
     List<String> used =

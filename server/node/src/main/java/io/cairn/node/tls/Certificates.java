@@ -30,6 +30,10 @@ import org.jspecify.annotations.Nullable;
  * One version of the node's TLS files, parsed and checked against each other, and the TLS contexts
  * of the client and peer ports that are built from them. Immutable: {@code TlsFiles} makes a new
  * instance for each renewal.
+ *
+ * <p>There are two files of CAs: {@code tls.client-ca} for the certificates of clients, and {@code
+ * tls.peer-ca} for those of nodes. A node has all rights, so a client must never pass as one. A CA
+ * is <i>above</i> a certificate if it has signed that certificate, or has the same key.
  */
 final class Certificates {
   private static final Comparator<X509Certificate> BY_END =
@@ -42,6 +46,7 @@ final class Certificates {
   /** Counts the renewals since the start. */
   final int number;
 
+  /** The node's own certificate, followed by those of its issuers. */
   final List<X509Certificate> chain;
   final PrivateKey key;
 
@@ -51,6 +56,7 @@ final class Certificates {
   /** The CAs of {@code tls.peer-ca}; null if that is not set. */
   final @Nullable CertificateAuthorities peers;
 
+  /** Decides whether a caller's certificate is a node's. All versions share one instance. */
   final NodeCertificatePolicy rule;
   final SslContext clientPort;
   final SslContext peerPort;
@@ -62,7 +68,8 @@ final class Certificates {
 
   /**
    * @param hasUsers true if the node has an access file
-   * @param former those in use; null at the start
+   * @param isClientOptional true if a client may connect without a certificate
+   * @param former the version in use; null at the start
    * @throws ConfigException if the files cannot be used
    */
   Certificates(
@@ -86,10 +93,11 @@ final class Certificates {
     if (hasUsers && rule.listsNoNames()) {
       checkClientsAreNoNodes();
     }
-    // Nodes also call each other's client port. With users, they must show there who they are.
-    ClientAuth asked = hasUsers && peers != null ? ClientAuth.OPTIONAL : ClientAuth.NONE;
+    // Nodes also call each other's client port. With an access file they must prove there that they
+    // are nodes, so the port asks for a certificate even without tls.client-ca.
+    ClientAuth withoutClientCa = hasUsers && peers != null ? ClientAuth.OPTIONAL : ClientAuth.NONE;
     ClientAuth ofClients = isClientOptional ? ClientAuth.OPTIONAL : ClientAuth.REQUIRE;
-    clientPort = context(clients != null ? ofClients : asked, false);
+    clientPort = context(clients != null ? ofClients : withoutClientCa, false);
     peerPort = peers == null ? clientPort : context(ClientAuth.REQUIRE, true);
     needed = needed().stream().sorted(BY_END).toList();
   }
@@ -125,6 +133,12 @@ final class Certificates {
         : null;
   }
 
+  /**
+   * Refuses CA files with which a client's certificate could pass as a node's. That is so if a CA
+   * is in both files, if a peer CA is above every client CA, or if the node's own certificate comes
+   * from a client CA. The check is needed only if there is an access file, and {@code
+   * tls.peer-names} does not tell the nodes apart by name.
+   */
   private void checkClientsAreNoNodes() {
     CertificateAuthorities ofNodes = peers;
     if (clients != null
@@ -144,6 +158,12 @@ final class Certificates {
     }
   }
 
+  /**
+   * Builds the TLS context of a port.
+   *
+   * @param asked whether the port asks callers for a certificate, and whether they must have one
+   * @param onlyNodes true for the peer port, which admits no clients
+   */
   private SslContext context(ClientAuth asked, boolean onlyNodes) {
     SslContextBuilder builder = SslContextBuilder.forServer(key, chain);
     try {
@@ -177,9 +197,13 @@ final class Certificates {
 
   /**
    * Returns why the client port refuses a caller's certificate, or null. That port trusts {@code
-   * tls.peer-ca} only for the sake of nodes, so any other certificate from those CAs counts as no
-   * certificate. One that may later turn out to be a node's is refused even where certificates are
-   * optional, because a connection is judged only once, and this node may not know all nodes yet.
+   * tls.peer-ca} only for the sake of nodes. A certificate from those CAs that is not a node's
+   * counts as no certificate, so it is refused where a certificate is required.
+   *
+   * <p>There is one exception where certificates are optional. Without {@code tls.peer-names},
+   * nodes are recognised by their hosts, and this node may not have heard of a new node yet. A
+   * connection is judged only once, so the new node would stay an anonymous caller on it. A
+   * certificate that may later turn out to be a node's is therefore refused too.
    */
   private @Nullable String objectionOrNull(List<X509Certificate> caller, ClientAuth asked) {
     String why = isOfClient(caller) ? null : rule.objectionOrNull(caller, this);
@@ -210,6 +234,7 @@ final class Certificates {
     return needed;
   }
 
+  /** Returns the last certificate of the chain, which is the closest to the root. */
   X509Certificate top() {
     return chain.getLast();
   }

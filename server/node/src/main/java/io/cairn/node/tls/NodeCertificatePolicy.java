@@ -17,17 +17,29 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether a certificate belongs to a node of the cluster, for the client, peer and metadata
- * ports. A signature of {@code tls.peer-ca} is not enough, because that CA may sign for clients
- * too. So the names in the certificate are checked as well: see {@link #objectionOrNull}.
- * Thread-safe.
+ * ports. Thread-safe.
+ *
+ * <p>A signature of {@code tls.peer-ca} is not enough, because that CA may sign for clients too. So
+ * all of this must hold ({@link #objectionOrNull}):
+ *
+ * <ul>
+ *   <li>A CA of {@code tls.peer-ca} has signed the chain, for use by both servers and clients.
+ *   <li>The chain does not come from a CA of {@code tls.client-ca}, unless this node's own does
+ *       too.
+ *   <li>If {@code tls.peer-names} is set, the certificate has one of those names.
+ *   <li>Its common name is not that of a user in the access file, unless {@code tls.peer-names}
+ *       lists that name, or the certificate has this node's own subject.
+ *   <li>If {@code tls.peer-names} is not set and the node authenticates clients, the certificate
+ *       names the host of a known node, or has this node's own subject and issuer.
+ * </ul>
  */
 public final class NodeCertificatePolicy {
   /** The names of {@code tls.peer-names}; empty if that is not set. */
   private final List<String> allowedNames;
 
   /**
-   * Stands in for {@link #allowedNames}. Null if those are set, or if the node does not
-   * authenticate clients and so admits everybody anyway.
+   * The hosts of the known nodes, which are checked instead of {@link #allowedNames}. Null if those
+   * are set, or if the node does not authenticate clients and so admits everybody anyway.
    */
   private final @Nullable NodeHosts hosts;
 
@@ -53,13 +65,19 @@ public final class NodeCertificatePolicy {
     isUser = users;
   }
 
-  /** Returns a clause that says why the chain is not a node's, or null if it is. */
+  /**
+   * Returns a clause that says why the chain is not a node's, or null if it is.
+   *
+   * @param chain the other side's certificate, followed by those of its issuers
+   * @param own this node's TLS files: its own chain, and the CAs of peers and of clients
+   */
   @Nullable String objectionOrNull(List<X509Certificate> chain, Certificates own) {
     X509Certificate shown = chain.getFirst();
     if (own.peers == null || !own.peers.acceptNode(chain)) {
       return "is not signed for servers and clients by an authority of tls.peer-ca";
     }
-    // A CA that has signed for this node too cannot tell clients from nodes.
+    // If this node's own certificate comes from a client CA, those of other nodes may too, so that
+    // origin does not prove that the caller is a client.
     if (isBelowClientAuthority(chain, own) && !isBelowClientAuthority(own.chain, own)) {
       return "comes from an authority of tls.client-ca";
     }
@@ -77,7 +95,13 @@ public final class NodeCertificatePolicy {
             + " names of all nodes in tls.peer-names everywhere)";
   }
 
-  /** True if the signatures lead to a CA of clients before they reach one of nodes. */
+  /**
+   * True if the chain comes from a CA of clients. Follows the signatures upwards from the first
+   * certificate, and checks whether they lead to a CA of {@code tls.client-ca} before they reach
+   * one of {@code tls.peer-ca}. For example, the peer CA may be a company's root, and the client CA
+   * an intermediate that this root has signed. A client's chain is then valid under both, but
+   * reaches the client CA first.
+   */
   static boolean isBelowClientAuthority(List<X509Certificate> chain, Certificates own) {
     if (own.clients == null || own.peers == null) {
       return false;
@@ -99,6 +123,7 @@ public final class NodeCertificatePolicy {
     return false;
   }
 
+  /** True if the common name is a user's in the access file, and not in {@code tls.peer-names}. */
   boolean namesUser(X509Certificate certificate) {
     String name = commonNameOrNull(certificate);
     return name != null && isUser.test(name) && !isListed(name);

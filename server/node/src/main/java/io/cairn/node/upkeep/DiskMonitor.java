@@ -34,9 +34,19 @@ import org.slf4j.LoggerFactory;
  * Detects that the node's disk is slow, hung, full or out of inodes, and describes that for the log
  * and the status. All shards share the disk, so each of its problems is reported once.
  *
- * <p>{@code PeriodicTasks} calls the checks, and any thread may ask for the results. {@link #judge}
- * passes the longest current wait for the disk to {@link DiskHealth}, which decides whether the
- * disk is <i>sick</i>: slow for seconds, or repeatedly.
+ * <p>{@code PeriodicTasks} calls the checks, and any thread may ask for the results. There are
+ * three kinds of slowness:
+ *
+ * <ul>
+ *   <li>A shard is <i>stalled</i> while one fsync of its log takes longer than {@code
+ *       log.slow-sync}.
+ *   <li>The disk <i>hangs</i> while the current wait for it has lasted {@link #HANG_MILLIS} or
+ *       more.
+ *   <li>The disk is <i>sick</i> once it has been slow for seconds, or repeatedly. {@link
+ *       DiskHealth} decides that from the waits that {@link #judge} passes to it. A sick disk that
+ *       is quick again is <i>on probation</i>: it counts as sick until it has stayed quick for a
+ *       while.
+ * </ul>
  */
 public final class DiskMonitor {
   private static final Logger LOG = LoggerFactory.getLogger(DiskMonitor.class);
@@ -45,7 +55,11 @@ public final class DiskMonitor {
       "The disk has free space but takes no new files: it has no inodes left (see df -i), or a"
           + " quota is used up. Writes and splits wait until files are deleted there.";
 
-  /** Short enough to notice a hang before a leader blames its followers for it. */
+  /**
+   * The pause between two runs of the {@link DiskProbe}, which times a small fsync and read. It is
+   * short, so that a leader notices a hang of its own disk before it blames its followers for the
+   * lag.
+   */
   static final long PROBE_MILLIS = 500;
 
   /**
@@ -56,7 +70,9 @@ public final class DiskMonitor {
 
   private static final long HANG_MILLIS = 2_000;
 
-  /** How long a stop may be overdue on a disk that is sick, but does not hang. */
+  /**
+   * How long the node's shutdown may overrun its timeout if the disk is sick, but does not hang.
+   */
   private static final long CRAWLING_STOP_MILLIS = 20_000;
 
   private static final StoreStatistics ZEROS = new StoreStatistics(0, 0, 0, 0);
@@ -68,7 +84,9 @@ public final class DiskMonitor {
   private final DataDirectory directory;
   private final DiskHealth health;
   private final String name;
+  /** True for a standalone node, which does not report a disk on probation as a problem. */
   private final boolean isAlone;
+  /** The users of the disk besides the shards' logs; see {@link #watch}. */
   private final List<LongSupplier> waits = new CopyOnWriteArrayList<>();
 
   DiskMonitor(
@@ -100,10 +118,13 @@ public final class DiskMonitor {
   }
 
   /**
-   * Updates the disk's health, and logs a change. Returns the ticks until the next call.
+   * Passes the longest current wait for the disk to {@link DiskHealth}, and logs if the disk has
+   * become sick or well. The fsync of a log is left out while the disk lacks space or inodes for
+   * that log.
    *
    * @param probedMillis the latest wait of the {@link DiskProbe}
-   * @param ticks that have passed since the last call
+   * @param ticks the periods of {@link Shards#TICK_MILLIS} that have passed since the last call
+   * @return the ticks until the next call is needed
    */
   int judge(long probedMillis, int ticks) {
     long longest = 0;
@@ -139,7 +160,11 @@ public final class DiskMonitor {
     return health.waitMillis() >= HANG_MILLIS;
   }
 
-  /** True if a stop that has exceeded its drain timeout by this much should wait no longer. */
+  /**
+   * True if the node should give up an orderly shutdown, because its sick disk holds it up.
+   *
+   * @param overdueMillis by how much the shutdown has exceeded its drain timeout
+   */
   public boolean preventsStop(long overdueMillis) {
     return isSick() && overdueMillis > (hangs() ? HANG_MILLIS : CRAWLING_STOP_MILLIS);
   }
@@ -170,7 +195,12 @@ public final class DiskMonitor {
     }
   }
 
-  /** See {@link DiskHealth#excuseOrNull}. */
+  /**
+   * Amends a change of the in-sync replicas that a leader on this node proposes, so that it keeps
+   * the followers whose lag this node's slow disk explains. Otherwise a leader that cannot write or
+   * read its log would drop all who could replace it. Returns null if nothing remains to be
+   * changed, or if the node no longer holds the shard.
+   */
   public @Nullable AlterIsr excuseOrNull(AlterIsr change, ClusterMetadata metadata) {
     return held()
         .filter(shard -> shard.number() == change.shard())
@@ -265,6 +295,7 @@ public final class DiskMonitor {
     return affected.size() == 1 ? "" : " In all, " + affected.size() + " shards are affected.";
   }
 
+  /** Returns the worst state of disk space that any shard's log reports. */
   private LogSpace space() {
     return held()
         .map(shard -> shard.log().space())

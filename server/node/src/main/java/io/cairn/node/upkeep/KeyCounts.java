@@ -23,24 +23,35 @@ import org.slf4j.LoggerFactory;
 final class KeyCounts {
   private static final Logger LOG = LoggerFactory.getLogger(KeyCounts.class);
 
-  /** Estimates take at most the thread's time divided by this number. */
+  /** Estimates take at most one part in this many of the time: 4 ms of work earn a pause of 1 s. */
   private static final int TIME_PARTS = 250;
 
-  /** Small, because all that an idle node has saved is spent in the first seconds of a load. */
+  /**
+   * Time without estimates is credited against later pauses, up to this much. The limit is small,
+   * because an idle node spends all its credit in the first seconds of a load.
+   */
   private static final long SAVED_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** Limits how long one slow estimate delays the next. */
-  private static final long MAX_OWED_NANOS = TimeUnit.SECONDS.toNanos(1);
+  /** A slower estimate counts as this long, which limits the pause after it. */
+  private static final long MAX_COUNTED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  /**
+   * A shard's last estimate.
+   *
+   * @param store the store that was counted; another instance means that it has been reopened
+   * @param appliedOffset the store's applied offset then, which shows whether it was written since
+   * @param atNanos when the estimate began
+   */
   private record Count(KeyValueStore store, long keys, long appliedOffset, long atNanos) {}
 
   private final Map<Integer, Count> counts = new ConcurrentHashMap<>();
   private final LongSupplier nanos;
+  /** Enforces the pauses between estimates, for all stores together. */
   private final DutyCycle share;
 
   KeyCounts(LongSupplier nanos) {
     this.nanos = nanos;
-    share = new DutyCycle(TIME_PARTS, SAVED_NANOS, MAX_OWED_NANOS, nanos.getAsLong());
+    share = new DutyCycle(TIME_PARTS, SAVED_NANOS, MAX_COUNTED_NANOS, nanos.getAsLong());
   }
 
   /** Returns 0 until the first estimate. May be called from any thread. */
@@ -63,11 +74,18 @@ final class KeyCounts {
     }
   }
 
+  /**
+   * Returns a sort key that puts shards without an estimate first, and then the oldest estimate.
+   */
   private long madeAt(Shard shard, long now) {
     Count count = counts.get(shard.number());
     return count == null ? Long.MIN_VALUE : count.atNanos - now;
   }
 
+  /**
+   * Counts a newly opened store at once, and any other only if it was written and the pause is
+   * over. A shard's very first estimate causes no pause.
+   */
   @SuppressWarnings("ReferenceEquality") // identity is meant
   void maybeEstimate(int shard, KeyValueStore store) {
     long began = nanos.getAsLong();

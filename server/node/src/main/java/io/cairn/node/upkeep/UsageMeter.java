@@ -31,6 +31,18 @@ import org.slf4j.LoggerFactory;
  * the reader threads are, and the size and load of each shard. The cluster splits, merges and moves
  * shards by these figures. {@code PeriodicTasks} measures on one thread, and any thread may read
  * the result.
+ *
+ * <p>The result has two flags about the node as a whole:
+ *
+ * <ul>
+ *   <li>A node is <i>saturated</i> if its own process uses more than {@link #BUSY} of the CPU time
+ *       that it can get. Splitting its heavily loaded shards may then help.
+ *   <li>A node is <i>busy</i> if its machine has too little CPU time left to take load from another
+ *       node ({@link #canRelieve}). Other processes on the machine count too.
+ * </ul>
+ *
+ * <p>Both flags are also set if reads occupy more than {@link #BUSY} of the reader threads' time,
+ * which means that the disk is the limit.
  */
 final class UsageMeter {
   private static final Logger LOG = LoggerFactory.getLogger(UsageMeter.class);
@@ -38,9 +50,10 @@ final class UsageMeter {
       ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
 
   /**
-   * A node is busy if it uses this share of its processors' or its reader threads' time, and a
-   * shard if its replica or its applier works for this share of the time. Only one thread at a time
-   * works for each.
+   * The share of the time above which a resource counts as fully used. It applies to the node's
+   * processors and reader threads, and to a shard's replica and applier. Only one thread at a time
+   * works for a replica or an applier, so a shard can reach its limit on a node with idle
+   * processors.
    */
   private static final double BUSY = 0.7;
 
@@ -53,7 +66,8 @@ final class UsageMeter {
 
   /**
    * The {@linkplain ShardUsage#weight weight} below which a shard is not worth dividing for its
-   * load.
+   * load. A weight is the operations per second, plus a surcharge for the time spent reading the
+   * store. The same number of writes per second counts as many in {@link #canRelieve}.
    */
   private static final double MIN_LOAD = 1_000;
 
@@ -79,7 +93,9 @@ final class UsageMeter {
   private double machineShare;
 
   /**
-   * The number of samples in that mean, so that a node that has just started does not seem idle.
+   * The number of samples in {@link #machineShare}, up to {@link Rate#SECONDS}. Each new sample is
+   * weighted by one over this number. With a fixed weight the mean would rise slowly from 0, and a
+   * node that has just started would seem idle.
    */
   private int machineSamples;
 
@@ -90,9 +106,10 @@ final class UsageMeter {
   private double quotaShare;
 
   /**
-   * How busy a shard is.
+   * How busy a shard is. Each {@link Rate} is the smoothed growth of a counter per second.
    *
    * @param of the replica that was measured
+   * @param operations its reads and writes together
    * @param writes the operations that went into its log
    * @param worked nanoseconds in which its replica worked
    * @param applied nanoseconds in which its applier worked
@@ -107,7 +124,10 @@ final class UsageMeter {
       Rate read) {
     static final Load NONE = new Load(null, Rate.NONE, Rate.NONE, Rate.NONE, Rate.NONE, Rate.NONE);
 
-    /** A snapshot makes a new replica whose log end has jumped, which is no load. */
+    /**
+     * Returns the load after another measurement of the counters. The rates start again if the
+     * replica is a new one, as after a snapshot: its log end has jumped, but not because of writes.
+     */
     Load next(
         ReplicaStatus replica,
         long allOperations,
@@ -125,6 +145,7 @@ final class UsageMeter {
           last.read.next(readNanos, now));
     }
 
+    /** True if the shard's replica or applier works for more than {@link #BUSY} of the time. */
     boolean isAtLimit() {
       return Math.max(worked.perSecond(), applied.perSecond()) > BUSY * 1e9;
     }
@@ -152,7 +173,7 @@ final class UsageMeter {
     this.readThreads = readThreads;
     this.machineLoad = machineLoad;
     this.engines = engines;
-    measure(false, false, Map.of(), Set.of());
+    publish(false, false, Map.of(), Set.of());
   }
 
   /** Returns what was measured last. */
@@ -188,6 +209,8 @@ final class UsageMeter {
     Set<Integer> copied = new HashSet<>();
     Map<Integer, ScanRange> ranges = ranges(metadata);
     for (Shard shard : held) {
+      // Notes the shards whose entries a change feed has copied since the last measurement. The
+      // cluster does not merge those for a while.
       if (shard.feedSourceOrNull() instanceof ReplicaFeedSource feeds && feeds.takeCopied()) {
         copied.add(shard.number());
       }
@@ -210,7 +233,7 @@ final class UsageMeter {
     emptyChecks = newerChecks;
     double writes = loads.values().stream().mapToDouble(load -> load.writes.perSecond()).sum();
     boolean isBusy = waitsForDisk || !canRelieve(Math.max(ownShare, machineShare), writes);
-    measure(isBusy, isSaturated, shards, copied);
+    publish(isBusy, isSaturated, shards, copied);
     listeners.forEach(Runnable::run);
   }
 
@@ -233,14 +256,15 @@ final class UsageMeter {
   }
 
   /**
-   * True if this machine has the CPU time to take load from another. Reads only move to the new
-   * leader, so with few writes it need only not be busy. With many it needs {@link #SPARE}.
+   * True if this machine has the CPU time to take load from another node. Taking over a shard's
+   * reads only moves that work here, so a node with few writes may use up to {@link #BUSY} of its
+   * machine. A node with many writes must have {@link #SPARE} free.
    */
   static boolean canRelieve(double usedShare, double writesPerSecond) {
     return usedShare <= (writesPerSecond < MIN_LOAD ? BUSY : 1 - SPARE);
   }
 
-  /** Returns 0 if it is unknown. */
+  /** Returns a CPU load that the JVM reports, or 0 if the JVM does not know it. */
   private static double load(double figure) {
     return figure > 0 ? figure : 0; // also for NaN
   }
@@ -280,7 +304,11 @@ final class UsageMeter {
     return before.appliedOffset == applied ? before : new EmptyCheck(applied, shard.isEmpty());
   }
 
-  /** Looks for the key that halves the shard's requests, but only if a split may be of use. */
+  /**
+   * Looks for the key that halves the shard's requests, at which the shard could be split. Only the
+   * leader searches, and only while a split may be of use. The search takes several calls. Returns
+   * null while the key is unknown, and {@link Key#EMPTY} if there is none.
+   */
   private static @Nullable Key middleOrNull(Shard shard, boolean mayBeOfUse) {
     ReplicaStatus status = shard.status();
     if (mayBeOfUse && status.role() == ReplicaStatus.Role.LEADER) {
@@ -290,7 +318,8 @@ final class UsageMeter {
     return null;
   }
 
-  private void measure(
+  /** Measures the disk, and makes the result and the given figures the new {@link #usage}. */
+  private void publish(
       boolean busy, boolean saturated, Map<Integer, ShardUsage> shards, Set<Integer> copied) {
     try {
       usage = new NodeUsage(engines.disk(), busy, saturated, shards, copied);

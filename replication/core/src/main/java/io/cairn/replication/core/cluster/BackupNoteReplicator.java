@@ -13,12 +13,16 @@ import java.util.stream.Stream;
 
 /**
  * Replicates the cluster's <i>backup notes</i> to all nodes, and decides when a node may rely on
- * them. The notes record the last restore point and the unfinished restores. A request to change
- * them first collects the notes of the other nodes, and then sends its change to all. Both rounds
- * need a majority of the members. A node that was down catches up through a periodic exchange.
+ * them. The notes record the last restore point and the unfinished restores. In a <i>round</i>,
+ * this node exchanges its notes with all other nodes. A round succeeds if a majority of the members
+ * of the metadata quorum answers. A request to change the notes takes two rounds: {@link #gather}
+ * collects the notes of the others, and {@link #persist} sends them the change. A node that was
+ * down catches up through a periodic exchange.
  *
- * <p>The note of a restore is also its lease. A node honours the lease only for a short time after
- * it has gathered the notes of a majority. So a revoked lease is dead once all nodes have the new
+ * <p>The note of a restore is also its <i>lease</i>, the permission to write into the restore's key
+ * range. A later restore of the same keys revokes it. A node that has missed the newer note would
+ * still accept writes of the old restore, so a node honours a lease only for two seconds after the
+ * start of its last successful round. A revoked lease is therefore dead once all nodes have the new
  * note, or that time has passed.
  *
  * <p>Used by the thread of its timer, except for {@link #isTrusted}.
@@ -96,7 +100,11 @@ public final class BackupNoteReplicator {
     new Round(then, otherwise).begin(true, false);
   }
 
-  /** Like {@link #gather}, but counts only the nodes that have the notes on disk. */
+  /**
+   * Like {@link #gather}, but counts only the nodes that have the notes on disk.
+   *
+   * @param isSavedHere true if this node has the notes on disk, and so counts towards the majority
+   */
   public void persist(boolean isSavedHere, IntConsumer then, Runnable otherwise) {
     new Round(then, otherwise).begin(isSavedHere, true);
   }
@@ -123,8 +131,13 @@ public final class BackupNoteReplicator {
     private final IntConsumer then;
     private final Runnable otherwise;
     private boolean hasMajority;
+
+    /** The number of nodes, including this one, whose exchange has not ended yet. */
     private int unanswered;
+
+    /** True if an exchange has failed, so that a node may not know of a revoked lease. */
     private boolean hasMissedAny;
+
     private boolean hasEnded;
 
     Round(IntConsumer then, Runnable otherwise) {
@@ -132,6 +145,9 @@ public final class BackupNoteReplicator {
       this.otherwise = otherwise;
     }
 
+    /**
+     * @param countsItself true if this node counts towards the majority
+     */
     void begin(boolean countsItself, boolean needsDisk) {
       List<Integer> others = others();
       unanswered = others.size() + 1;

@@ -21,7 +21,9 @@ public final class ClusterMember {
    * The configuration of a process.
    *
    * @param members the configured members of the metadata quorum; empty for a standalone node
-   * @param firstStarts as in a {@link Heartbeat}
+   * @param firstStarts the start keys of the shards that this node proposes for a new cluster
+   * @param distant the setting {@code cluster.distant}, which says whether this node stays in sync
+   *     when its links are slow
    * @param gathersLeaders true to let placement move all leaders to one node under load; false to
    *     keep the leaders spread while this node is the controller
    */
@@ -41,10 +43,14 @@ public final class ClusterMember {
   private final IsrProposals isrProposals;
   private ClusterMetadata metadata = ClusterMetadata.empty();
   private long lastTickNanos;
+
+  /** True once this process has announced that it is stopping. */
   private boolean leaving;
 
   /**
-   * @param peers null if the node measures no links
+   * @param gossip this node's newest knowledge of the metadata and of who is the controller
+   * @param idleDetector tells whether the node is idle, and may slow its timers
+   * @param peers the connections to the other nodes; null if the node measures no links
    */
   public ClusterMember(
       Setup setup,
@@ -70,7 +76,7 @@ public final class ClusterMember {
     return controller;
   }
 
-  /** Any thread may call it. */
+  /** Returns the state of the cluster's network links. Any thread may call it. */
   public LinkStatus links() {
     return links == null ? LinkStatus.ALONE : links.status();
   }
@@ -91,10 +97,11 @@ public final class ClusterMember {
     if (heartbeats.tick(ticks)) {
       heartbeats.send(leaving, metadata);
     }
+    // The id of the controller, if it has just been silent for too long.
     int lost = controller.lostControllerOrNone(elapsed);
     controller.decide(elapsed);
     if (lost != NodeMetadata.NONE) {
-      onUnreachable(lost); // silence counts like a refused connection
+      onUnreachable(lost); // its silence is handled like a refused connection
     }
   }
 
@@ -144,8 +151,9 @@ public final class ClusterMember {
   }
 
   /**
-   * Proposes the ISR that a leader on this node asks for. The proposal is first amended to keep the
-   * followers whose lag may be the fault of the leader's own network links.
+   * Proposes the set of in-sync replicas (ISR) that a leader on this node asks for. The proposal is
+   * first amended to keep the followers whose lag may be the fault of the leader's own network
+   * links.
    *
    * @param change null withdraws the shard's waiting proposal
    */

@@ -27,15 +27,28 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>{@link ClusterMember} drives it. Its decisions are metadata changes, which it proposes through
  * the {@link ControllerHost}. Only one thread may use it.
+ *
+ * <p>The controller is the node that leads the metadata quorum. Another member <i>campaigns</i> for
+ * the role by starting a Raft election. A node <i>stands aside</i> while {@link StandAsidePolicy}
+ * blames it for bad network links or a slow (<i>sick</i>) disk. It then gives up its leaders and
+ * the controller's role.
  */
 public final class ControllerRole {
   private final int self;
   private final List<Integer> members;
+
+  /** True for a standalone node. */
   private final boolean isAlone;
+
+  /** Tells who is the controller, as far as this node knows from Raft and from heartbeats. */
   private final MetadataGossip gossip;
+
   private final ControllerHost host;
   private final FailureDetector detector;
+
+  /** Notices a silent controller while another node has that role. */
   private final ControllerMonitor controllerMonitor;
+
   private final PlacementRole placement;
   private final FeatureLevelUpgrade levelRise =
       new FeatureLevelUpgrade(Timeouts.LEVEL_RISE_TICKS, Timeouts.LEVEL_AGAIN_TICKS);
@@ -48,7 +61,11 @@ public final class ControllerRole {
   private final Map<Integer, List<Key>> firstStarts = new TreeMap<>();
 
   private ClusterMetadata metadata = ClusterMetadata.empty();
+
+  /** True if this node was the controller at the last call of {@link #decide}. */
   private boolean wasController;
+
+  /** True while the proposal of the first shards awaits its answer. */
   private boolean isCreatingShards;
 
   /** The ticks until this node may campaign again for the same reason. */
@@ -114,7 +131,10 @@ public final class ControllerRole {
     maybeCampaign();
   }
 
-  /** See {@link FailureDetector#onSignOfLife}. */
+  /**
+   * Handles a message other than a heartbeat. It stands in for a heartbeat for a limited time,
+   * because heavy traffic can delay heartbeats.
+   */
   void onSignOfLife(ProcessId from) {
     if (detector.onSignOfLife(from)) {
       controllerMonitor.onHeartbeat(from.nodeId());
@@ -134,6 +154,8 @@ public final class ControllerRole {
     placement.onReport(from.nodeId(), heartbeat, metadata);
     placement.onSite(from.nodeId(), standAside().isDistant(from.nodeId()));
     standAside().disks().onReport(from.nodeId(), heartbeat.disk());
+    // A node that stands aside gets no leaders and no replicas. If only its links are at fault, it
+    // keeps the replicas that it has for as long as they keep up with their leaders.
     boolean standsAside = detector.standAside().standsAside(from.nodeId());
     if (standsAside) {
       placement.avoid(from.nodeId());
@@ -145,10 +167,12 @@ public final class ControllerRole {
       placement.avoidAsLeader(from.nodeId());
     }
     if (from.nodeId() == self) {
+      // Tell the Raft member whether this node should leave the controller's role to another.
       gossip.quorum.standAside(standAside().yieldsControl(self));
     }
   }
 
+  /** Notes that a process has announced its shutdown. */
   public void onLeaving(ProcessId process) {
     detector.onLeaving(process);
   }
@@ -205,6 +229,7 @@ public final class ControllerRole {
     if (elapsedTicks > 0) {
       standAside().disks().tick();
       campaignTicks = Math.max(0, campaignTicks - 1);
+      // A broken link has cut the controller off from a majority, and it may never notice.
       if (standAside().isCutOff(gossip.controllerOrNone())) {
         maybeCampaign();
       }
@@ -228,7 +253,10 @@ public final class ControllerRole {
     maybeCreateShards();
   }
 
-  /** Advances the time of placement alone, and proposes its changes. Only on the controller. */
+  /**
+   * Advances the time of placement, without the controller's other work, and proposes the changes
+   * that placement plans. Call it only on the controller.
+   */
   public void place(int elapsedTicks) {
     placement.tick(elapsedTicks, metadata).forEach(change -> host.propose(change, this::onPlaced));
   }
@@ -244,6 +272,10 @@ public final class ControllerRole {
     }
   }
 
+  /**
+   * Proposes the first shards of a new cluster, once every member is alive and has reported which
+   * logs it already has.
+   */
   private void maybeCreateShards() {
     if (isCreatingShards || !metadata.shards().isEmpty()) {
       return;

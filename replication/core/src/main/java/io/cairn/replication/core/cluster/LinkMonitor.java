@@ -23,8 +23,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Monitors the network for {@link ClusterMember}. It probes the links from this node to its peers
  * and their client ports, and exchanges {@link LinkReport}s with the other nodes. It passes all
- * reports to {@link StandAsidePolicy}, which decides which nodes are at fault, and publishes the
- * result as a {@link LinkStatus}.
+ * reports to {@link StandAsidePolicy}, which decides which nodes are at fault and must <i>stand
+ * aside</i> (give up their leaders), and publishes the result as a {@link LinkStatus}.
+ *
+ * <p>A <i>probe</i> is a small message that the peer echoes. This node's report travels with some
+ * of its probes. A node that has been idle for some seconds <i>rests</i>: it probes less often, to
+ * save CPU.
  *
  * <p>Not thread-safe, except for {@link #status}.
  */
@@ -44,19 +48,26 @@ final class LinkMonitor {
   private final StallMeter stallMeter = new StallMeter();
 
   /**
-   * By node, the registered process that a restart has replaced: the node's last report came from a
-   * process that has not registered yet.
+   * By node, the process that the metadata still names although the node has restarted. The restart
+   * shows in a report from another process of the same node, which has not registered in the
+   * metadata yet.
    */
   private final Map<Integer, ProcessId> superseded = new TreeMap<>();
 
   private LinkReport lastSentReport =
       new LinkReport(List.of(), true, LinkReport.Distant.UNSET, 0, Stalls.NONE);
   private long sentBytesPerSecond;
+
+  /**
+   * How long work has recently waited for the threads of this process. It is reported so that the
+   * other nodes do not blame the network for these delays.
+   */
   private Stalls stalls = Stalls.NONE;
 
   /** The time in ticks. The fields that end in "At" or "Until" are in the same unit. */
   private long now;
 
+  /** The monotonic clock at the last tick. */
   private long tickedNanos;
 
   /** The longest delay of a tick since the last probe. */
@@ -66,7 +77,10 @@ final class LinkMonitor {
   private long reportedAt;
   private long portsCheckedAt;
   private Map<Integer, NodeMetadata> nodes = Map.of();
+
+  /** Until this tick, the node counts as being in contact with the controller. */
   private long hearsControllerUntil;
+
   private volatile LinkStatus status = LinkStatus.UNKNOWN;
 
   LinkMonitor(
@@ -113,14 +127,20 @@ final class LinkMonitor {
     standAside.view().onReport(from.nodeId(), report);
   }
 
-  /** See {@link StandAsidePolicy#keepMajorityOrNull}. */
+  /**
+   * Amends a local leader's proposal to shrink its in-sync replicas, so that it keeps the followers
+   * whose lag may be the fault of this node's own links. Returns null if nothing remains to be
+   * changed.
+   */
   @Nullable AlterIsr keepMajorityOrNull(AlterIsr change) {
     measure(); // a leader reacts to a broken connection sooner than the next tick
     return standAside.keepMajorityOrNull(change);
   }
 
   /**
-   * Probes each peer with each heartbeat, and at rest only with each report.
+   * Advances the time. Once per heartbeat period, it probes the peers and judges the links anew. A
+   * resting node probes only when it sends its report. Links that have lost packets are probed at
+   * every tick, to tell a chance loss from a bad cable sooner.
    *
    * @param ticks the time that has passed, without pauses of this process
    */
@@ -140,6 +160,8 @@ final class LinkMonitor {
     network.tick(elapsed);
     nodes = metadata.nodes();
     maybeCheckClientPorts();
+    // Move the average rate towards the bytes that were really sent. Both terms of the difference
+    // are in thousandths of a byte.
     long expected = sentBytesPerSecond * elapsed * Timeouts.TICK_MILLIS;
     sentBytesPerSecond += Math.floorDiv(1_000 * network.takeSentBytes() - expected, RATE_MILLIS);
 
@@ -158,7 +180,7 @@ final class LinkMonitor {
 
     List<Integer> members = members();
     standAside.tick(elapsed, new StandAsidePolicy.Quorum(gossip.controllerOrNone(), members));
-    onHeartbeat(self);
+    onHeartbeat(self); // the controller is always in contact with itself
     publish(own, members, metadata);
   }
 
@@ -192,6 +214,10 @@ final class LinkMonitor {
     }
   }
 
+  /**
+   * Returns the peer's address for clients, or an empty string if it is unknown. That includes a
+   * peer that has restarted, while the metadata still names its previous process.
+   */
   private String clientAddress(LinkReport.Link link) {
     NodeMetadata node = nodes.get(link.peer());
     return node == null || network.isReplaced(node.process()) ? "" : node.clientAddress();
@@ -200,6 +226,8 @@ final class LinkMonitor {
   /** Builds this node's current report, and passes it to the policy's view of the links. */
   private LinkReport measure() {
     LinkView view = standAside.view();
+    // A silent metadata (Raft) port counts against a link only if both ends have been voting
+    // members of the quorum for long enough to have connected.
     Set<Integer> unreached = view.isVoter(self) ? quorum.unreachedMembers() : Set.of();
     List<LinkReport.Link> links =
         network
@@ -217,6 +245,7 @@ final class LinkMonitor {
     return own;
   }
 
+  /** Returns the members of the metadata quorum, or the configured ones while those are unknown. */
   private List<Integer> members() {
     List<Integer> agreed = quorum.memberIds();
     return agreed.isEmpty() ? setup.members() : agreed;
@@ -259,6 +288,7 @@ final class LinkMonitor {
             tickedNanos);
   }
 
+  /** Returns the nodes whose client port no other node reaches, and logs the new ones. */
   private Set<Integer> closedToClients() {
     Set<Integer> closed = new TreeSet<>(nodes.keySet());
     closed.removeIf(nodeId -> !standAside.isClosedToClients(nodeId));
@@ -271,8 +301,10 @@ final class LinkMonitor {
   }
 
   /**
-   * True if the node runs. An ended process looks like a partitioned one, and its successor may
-   * report before it has registered.
+   * True if the process that the metadata names for this node still runs, so that operators should
+   * hear why it stands aside. The link reports alone do not tell: a process that has ended looks
+   * like a partitioned one, and after a restart the new process may report before it has
+   * registered.
    */
   private boolean runs(NodeMetadata node) {
     return node.nodeId() == self

@@ -31,6 +31,11 @@ import java.util.stream.Collectors;
  * shards have been unused, and leaders have led. Once a second it turns that into {@link
  * Placement.Facts}, and returns the planned changes for the controller to propose.
  *
+ * <p>Placement normally <i>spreads</i> the leaders over the nodes, which is called moving them
+ * <i>for balance</i>. Under load it may <i>gather</i> them on one node instead. A <i>transfer</i>
+ * moves one shard's leadership to another replica. A node <i>stands aside</i> while its network
+ * links or its disk are bad, and then usually counts as failed although it runs.
+ *
  * <p>Times are in ticks. Not thread-safe, except for {@link #plan}.
  */
 final class PlacementRole {
@@ -49,16 +54,21 @@ final class PlacementRole {
    */
   private record Transferred(int target, long atTick, List<Integer> choices) {}
 
-  /** Extends {@link Timeouts#balancedTicks} from two minutes to a day; see {@link #pinsLeader}. */
+  /**
+   * A leader that was transferred normally stays for {@link Timeouts#balancedTicks}, two minutes.
+   * While the cluster is calm, it stays this many times as long, a day; see {@link #pinsLeader}.
+   */
   private static final long CALM_FACTOR = 720;
 
   private final Timeouts timeouts;
   private final boolean gathersLeaders;
   private final Consumer<String> log;
 
-  // The newest reports, by node id or shard number. Placement.Facts explains them.
+  // The newest reports: the disks by node id, and the shards' size and load by shard number.
   private final Map<Integer, Placement.Disk> disks = new TreeMap<>();
   private final Map<Integer, Placement.ShardUsage> shards = new TreeMap<>();
+
+  /** The nodes that have too little CPU time or disk time left to relieve another node. */
   private final Set<Integer> busy = new TreeSet<>();
 
   /** The nodes that use nearly all the CPU time or disk time that they can get. */
@@ -67,6 +77,7 @@ final class PlacementRole {
   /** The nodes at another site. */
   private final Set<Integer> distant = new TreeSet<>();
 
+  /** Decides from the history of the load whether to spread or to gather the leaders. */
   private LeaderColocation colocation;
 
   /**
@@ -94,10 +105,17 @@ final class PlacementRole {
   /** Shards in which a lost node is being replaced. */
   private final Set<Integer> repaired = new TreeSet<>();
 
-  /** See {@link Placement.Facts#left}. */
+  /**
+   * By shard, the healthy nodes from which placement has moved its replica away. No move for
+   * balance brings the shard back to them, or moves for data and for load could undo each other for
+   * ever.
+   */
   private final Map<Integer, Set<Integer>> left = new TreeMap<>();
 
-  /** See {@link Placement.Facts#running}. */
+  /**
+   * By node, the shards whose replica ran at its last report. A damaged replica may have stopped
+   * and still count as in sync.
+   */
   private final Map<Integer, Set<Integer>> running = new TreeMap<>();
 
   /** By shard, the transfer that keeps its leader from being moved for balance again. */
@@ -124,7 +142,10 @@ final class PlacementRole {
     colocation = new LeaderColocation(timeouts);
   }
 
-  /** Returns the last plan, for its obstacles; an empty one unless this node is the controller. */
+  /**
+   * Returns the last plan, whose obstacles tell operators what placement cannot do and why. The
+   * plan is empty unless this node is the controller.
+   */
   Placement.Plan plan() {
     return newest;
   }
@@ -194,10 +215,15 @@ final class PlacementRole {
   }
 
   /**
-   * Handles the log ends of a node that stands aside because of its links. Each time that its logs
-   * reach the offsets that were committed at an earlier moment, its entry in {@link #awaySince}
-   * restarts, so a node that keeps up is not replaced. That does not hold for a learner: it cannot
-   * enter the ISR, and its move would block other moves for as long as it is not cancelled.
+   * Handles the log ends of a node that stands aside because of its links. Such a node may count as
+   * failed, and after {@code repair-after} its replicas would move to other nodes. That is needless
+   * while it keeps up with the leaders. So the offsets that are committed at one moment become its
+   * target, and once all its logs have reached the target, its time in {@link #awaySince} restarts.
+   * The next report sets a new target.
+   *
+   * <p>The time does not restart while the node is a learner, a replica that is still being added
+   * to a shard. A learner that stands aside cannot enter the ISR, and its move would block other
+   * moves for as long as it is not cancelled.
    */
   void onFollowing(int nodeId, List<LogEnd> ends, ClusterMetadata metadata) {
     Map<Integer, Long> reached = new TreeMap<>();
@@ -331,9 +357,10 @@ final class PlacementRole {
   }
 
   /**
-   * Returns the unused shards, except where a feed copies the shard or a neighbour. A feed's
-   * position has only one key from which the copy continues, so such a feed could not follow the
-   * merge.
+   * Returns the shards that have been unused for long enough to be merged. It leaves out a shard
+   * whose entries a change feed is copying, and that shard's neighbours. A feed copies in key
+   * order, and its position has only one key from which the copy continues, so it could not follow
+   * a merge of two ranges that are copied to different extents.
    */
   private Set<Integer> mergeable(ClusterMetadata metadata) {
     Set<Integer> unused =
@@ -350,6 +377,12 @@ final class PlacementRole {
     return unused;
   }
 
+  /**
+   * True if an operator has presumably chosen the leader of the shard's new epoch. That is the
+   * remaining explanation if this role has not planned the change, and the old leader had no reason
+   * to go: it is still in sync, alive, and allowed to lead. A leader that has stayed keeps its
+   * mark. Also removes the shard from {@link #planned}.
+   */
   private boolean isChosen(ShardMetadata shard, Led before) {
     boolean isPlanned = Objects.equals(planned.remove(shard.shard()), shard.leader());
     return shard.leader() == before.leader
@@ -372,7 +405,10 @@ final class PlacementRole {
     return since;
   }
 
-  /** Returns the shards whose leader must not be moved for balance yet. */
+  /**
+   * Returns the shards whose leader must not be moved for balance yet: the leader is new, a node
+   * has just failed or a shard has just appeared, or an earlier transfer pins the leader.
+   */
   private Set<Integer> restless(ClusterMetadata metadata) {
     Set<Integer> restless = new TreeSet<>();
     leaders.forEach((shard, led) -> {
@@ -392,8 +428,9 @@ final class PlacementRole {
   }
 
   /**
-   * False if the transfer can be forgotten: if it had no effect, or if another node can lead now. A
-   * node that starts late would otherwise have to wait for its share.
+   * False if a transfer should no longer pin its leader. Either its target does not lead the shard,
+   * or a node can lead now that could not when the transfer was planned. A node that starts late
+   * would otherwise have to wait for its share of the leaders.
    */
   private boolean isStillRelevant(int shard, Transferred transfer, ClusterMetadata metadata) {
     return leaderOf(metadata, shard) == transfer.target
@@ -401,8 +438,9 @@ final class PlacementRole {
   }
 
   /**
-   * True while a transfer keeps its leader from being moved again. That lasts for a day if the node
-   * copes and nothing else has changed, because following the daily load cycle would gain nothing.
+   * True while a transfer keeps its leader from being moved again. That lasts for a day if its node
+   * is not short of CPU or disk time, and no node has failed and no shard has appeared since,
+   * because following the daily load cycle would gain nothing.
    */
   private boolean pinsLeader(Transferred transfer) {
     boolean isCalm =

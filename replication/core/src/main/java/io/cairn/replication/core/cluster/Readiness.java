@@ -21,6 +21,10 @@ import org.jspecify.annotations.Nullable;
  * must keep running. But it counts as ready if it cannot catch up until more nodes are started.
  * Otherwise, starting the nodes one by one would block forever. Problems of other nodes do not
  * matter: one failure must not make all nodes unready.
+ *
+ * <p>The cluster has <i>taken a node in</i> once the metadata names its current process and marks
+ * it as alive. A node <i>stands aside</i> while its network links or its disk are bad: it keeps
+ * following its leaders, but leaves the in-sync replicas unless a shard needs it.
  */
 public final class Readiness {
   public static final String NOT_TAKEN_IN = "The cluster has not taken this node in yet.";
@@ -34,13 +38,15 @@ public final class Readiness {
   }
 
   /**
-   * Returns the reasons why this node is not ready, one sentence each.
+   * Returns the reasons why this node is not ready, one sentence each. The list is empty if it is
+   * ready.
    *
-   * @param isFounded false if this is a member of the metadata quorum whose disk is not part of it
-   *     yet
+   * @param isFounded false if this node is configured as a member of the metadata quorum, but has
+   *     not yet founded or joined the quorum with its present disk
    * @param members the node ids of the members of the metadata quorum
    * @param absent nodes that certainly do not run
-   * @param outdated the reasons not to trust the metadata; see {@link ClusterConnectivity}
+   * @param outdated the reasons why this node's copy of the metadata may be outdated, from {@link
+   *     ClusterConnectivity}
    * @param aside why this node should stand aside, or null
    * @param keepsUp tells whether this node's replica of a shard is close behind its leader
    */
@@ -56,7 +62,8 @@ public final class Readiness {
     NodeMetadata own = metadata.nodes().get(self.nodeId());
     boolean takenIn = own != null && own.process().equals(self) && own.alive();
     boolean hasShards = !metadata.shards().isEmpty();
-    // Forming a cluster needs all members; later a majority of them is enough.
+    // If more members are absent than the quorum can spare, this node counts as ready, so that they
+    // get started. Forming a cluster needs all members; later a majority is enough.
     boolean needsAll = !isFounded || (takenIn && !hasShards);
     int dispensable = needsAll ? 0 : members.size() - ShardMetadata.majority(members.size());
     if (members.stream().filter(absent::contains).count() > dispensable) {
@@ -64,7 +71,8 @@ public final class Readiness {
     }
     if (own != null && own.process().equals(self)) {
       if (!own.alive() && aside != null) {
-        // A node at another site stands aside permanently, and steps in as soon as another node
+        // A node at another site stands aside permanently because of its slow links. It is ready if
+        // all its replicas keep up, because it can then become in sync as soon as another node
         // stops.
         boolean canStepIn =
             aside == StandAsidePolicy.Reason.SLOW_LINK
@@ -104,7 +112,8 @@ public final class Readiness {
 
   /**
    * True if the node has been in sync since it last started. Being in the ISR does not prove that,
-   * because a stopped node stays in it for a while.
+   * because a stopped node stays in it for a while. So a leader must also have checked the logs of
+   * the ISR at a version of the metadata that already had the node's registration.
    */
   private static boolean isInSync(NodeMetadata own, ShardMetadata shard) {
     return shard.leader() == own.nodeId()

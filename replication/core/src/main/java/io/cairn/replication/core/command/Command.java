@@ -19,12 +19,13 @@ import org.jspecify.annotations.Nullable;
  * @param checks all must hold, or nothing is written
  * @param gets keys whose values from before the writes are returned
  * @param writes the changes. Clears (range deletes) come first, and no other key is written twice
- * @param scanned ranges that must not have changed. They count as one more check, the last.
- * @param read the position at which each part of the scanned ranges was read. A key without a bound
- *     counts as changed.
+ * @param scanned key ranges that the client has scanned, and that must not have changed since. They
+ *     count as one more check, the last.
+ * @param read for each part of the scanned ranges, the log offset up to which the scan saw its
+ *     changes. A scanned key for which it has no offset counts as changed.
  * @param fence a condition that is not about keys, such as a restore's lease, and is part of that
- *     last check. The deciding shard tests it at the moment at which it orders the writes. Null for
- *     none.
+ *     last check. The shard of the {@link #decidingKey} tests it at the moment at which it orders
+ *     the writes. Null for none.
  */
 public record Command(
     List<Check> checks,
@@ -35,8 +36,9 @@ public record Command(
     @Nullable BooleanSupplier fence) {
 
   /**
-   * The number of the failed check if {@link Write.Kind#EXTEND_EXPIRY} changes nothing, because the
-   * key already lives longer.
+   * The number that is reported as the failed check if {@link Write.Kind#EXTEND_EXPIRY} changes
+   * nothing, because the key already lives longer. Checks are numbered from 1, and such a command
+   * has exactly one, so 2 is free for this purpose.
    */
   public static final int LIVES_LONGER = 2;
 
@@ -101,7 +103,8 @@ public record Command(
    * @param value only for a put
    * @param delta only for an increment
    * @param ttlMillis 0 for no expiry
-   * @param keepsExpiry true if the time to live applies only to a key that does not exist
+   * @param keepsExpiry true if an existing key keeps its expiry, so that {@code ttlMillis} applies
+   *     only if the write creates the key
    */
   public record Write(
       Kind kind,
@@ -170,18 +173,25 @@ public record Command(
     return new Command(checks, gets, writes, scanned, read, condition);
   }
 
+  /** True if the command has a fence whose condition does not hold now. */
   boolean isFencedOff() {
     return fence != null && !fence.getAsBoolean();
   }
 
-  /** True for a command of {@link #ofExpiry}. It looks up one key, and logs that key's value. */
+  /**
+   * True for a command of {@link #ofExpiry}. It changes only the expiry, but is logged as a put, so
+   * it must look up the key's value and write it again.
+   */
   boolean keepsValue() {
     return writes.size() == 1
         && (writes.getFirst().kind == Write.Kind.SET_EXPIRY
             || writes.getFirst().kind == Write.Kind.EXTEND_EXPIRY);
   }
 
-  /** Returns the key whose shard decides the command. Clients send the command to that shard. */
+  /**
+   * Returns the command's first key. Its shard, the <i>deciding shard</i>, receives the command
+   * from the client, and logs the commit decision if the command spans several shards.
+   */
   public Key decidingKey() {
     if (!checks.isEmpty()) {
       return checks.get(0).key;
@@ -214,8 +224,9 @@ public record Command(
   }
 
   /**
-   * Returns the keys to look up: those of the checks, the gets and the writes that keep an expiry,
-   * in order.
+   * Returns the keys whose current state the command needs: first those of the checks, then those
+   * of the gets, then those of the writes that keep an existing key's expiry. Increments are among
+   * the last.
    */
   List<Key> lookedUp() {
     List<Key> keys = new ArrayList<>();
@@ -229,7 +240,11 @@ public record Command(
     return keys;
   }
 
-  /** True if the command needs the value of a {@link #lookedUp} key, not just its version. */
+  /**
+   * True if the command needs the value of a {@link #lookedUp} key, not just its version.
+   *
+   * @param index the key's position in that list
+   */
   boolean needsValue(int index) {
     if (index < checks.size()) {
       return checks.get(index).is == Check.Is.VALUE || keepsValue();

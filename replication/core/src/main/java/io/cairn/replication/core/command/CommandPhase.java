@@ -11,13 +11,26 @@ import java.util.function.Consumer;
 /**
  * The work that a shard does for a command: the whole command, or one phase of its two-phase
  * commit.
+ *
+ * <p>A command with keys in several shards commits in two phases. The shard of its first key is the
+ * <i>deciding shard</i>. First every other shard runs {@link Prepare} for its part. Then the
+ * deciding shard runs {@link Decide}, whose log record commits the whole command. In each phase the
+ * shard's leader evaluates the checks, and <i>proposes</i> the resulting operations to its replica,
+ * which appends them to the log.
  */
 public sealed interface CommandPhase {
 
-  /** Returns the id of the proposal. The first of {@link #operations} carries it. */
+  /**
+   * Returns the id by which a retry of the proposal is recognised. The first of {@link #operations}
+   * carries it.
+   */
   WriteId writeId();
 
-  /** Returns what the shard logs for these writes. */
+  /**
+   * Returns the encoded operations that the shard logs in this phase.
+   *
+   * @param writes one encoded operation for each of the command's writes
+   */
   List<byte[]> operations(Command command, List<byte[]> writes);
 
   /** False if a check in another shard has failed, so that this shard must write nothing. */
@@ -25,17 +38,18 @@ public sealed interface CommandPhase {
     return true;
   }
 
+  /** False if this phase must not be logged by the shard's leader of this epoch. */
   default boolean mayProposeIn(long epoch) {
     return true;
   }
 
   /**
-   * Gets the result of the proposal, once, before the reply. A failure before there is a result
-   * counts as a refusal.
+   * Receives the replica's result for the proposal, exactly once, and before the command's reply is
+   * sent. If the command fails before there is such a result, it receives a refusal.
    */
   default void onResult(WriteResult result) {}
 
-  /** The shard has all keys of the command. */
+  /** Runs the whole command in one step, because this shard has all its keys. */
   record Whole(WriteId writeId) implements CommandPhase {
     @Override
     public List<byte[]> operations(Command command, List<byte[]> writes) {
@@ -58,9 +72,12 @@ public sealed interface CommandPhase {
   }
 
   /**
-   * Commits the command, in the deciding shard.
+   * Commits the command, in the deciding shard: it logs the commit decision together with that
+   * shard's own writes.
    *
    * @param writing the other shards in which the command writes
+   * @param mayWrite false if a check in another shard has failed
+   * @param listener receives the result of the proposal, which tells whether the command committed
    */
   record Decide(
       TransactionId id,
@@ -80,7 +97,11 @@ public sealed interface CommandPhase {
       return operations;
     }
 
-    /** The other shards abort when a later epoch has no decision. */
+    /**
+     * Allows the decision only in the epoch in which the transaction began. If a leader of a later
+     * epoch finds no decision, it tells the other shards to abort, so none may be logged
+     * afterwards.
+     */
     @Override
     public boolean mayProposeIn(long epoch) {
       return epoch == id.epoch();

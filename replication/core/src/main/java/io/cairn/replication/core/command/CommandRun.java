@@ -25,12 +25,19 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a command, or one shard's part of it, on the shard's leader. It looks up the keys like a
- * read, and proposes the write. The replica brings the {@link KeyLookup} up to date and has the
- * command evaluated against it.
+ * Runs a command, or one shard's part of it, on the shard's leader. The replica's state machine
+ * does no I/O, so the run first looks the keys up like a read: in the pending tail (the operations
+ * that are logged but not yet applied), and then in the store. It <i>proposes</i> the write to the
+ * replica together with that {@link KeyLookup}. The replica brings the lookup up to date with any
+ * newer writes, and calls back to have the command evaluated against it. If the lookup is too old
+ * for that, the run begins again.
  *
- * <p>If nothing is written, the reply waits like that of a STRONG read. The values that were
- * evaluated must be committed, and it must be certain that no other node led meanwhile.
+ * <p>If nothing is written, for example because a check fails, the reply waits like that of a
+ * STRONG read. The values that were evaluated must be committed, and it must be certain that no
+ * other node led meanwhile.
+ *
+ * <p>An <i>earlier attempt</i> is an earlier request of the client with the same write id. If the
+ * replica remembers one, the reply reports its result, and nothing is written again.
  *
  * <p>One thread at a time: each step hands the run to the next through the {@link CommandHost}.
  */
@@ -42,8 +49,8 @@ public final class CommandRun {
   private static final int FEW_KEYS = 16;
 
   /**
-   * The extra space for a value that is logged again, because it may grow after the lookup, as a
-   * busy counter does.
+   * The extra space that is reserved for the existing value when a command changes only the expiry,
+   * and so logs that value again. The value may grow after the lookup, as a busy counter does.
    */
   private static final int SPARE_BYTES = 64;
 
@@ -60,6 +67,8 @@ public final class CommandRun {
   private final CommandPhase phase;
   private final Limits limits;
   private final Consumer<Reply> caller;
+
+  /** The number of times that the run has begun; see {@link #MAX_LOOKUPS}. */
   private int lookups;
 
   /** True once {@link CommandPhase#onResult} has been called, which must happen only once. */
@@ -134,10 +143,18 @@ public final class CommandRun {
 
   /** One lookup of the keys, and the proposal that rests on it. */
   private final class Attempt implements WriteGuard.Evaluator {
-    /** {@link ReplicaStatus#leadsAlone} from before the lookup. */
+    /**
+     * True if, before the lookup, no other replica could have been elected. A reply without a write
+     * then need not ask the followers whether this node still leads.
+     */
     private final boolean ledAlone;
 
     private final KeyLookup lookup;
+
+    /**
+     * The shard's clock at the lookup, with which an extension of the expiry is compared. 0 unless
+     * the command changes only the expiry.
+     */
     private final long lookedMillis;
 
     /** The number of keys whose lookup is complete. */
@@ -152,7 +169,10 @@ public final class CommandRun {
     /** True if the command needs a dropped value, and so fails as too large. */
     private boolean lacksNeededValue;
 
-    /** One operation for each write, at its largest size: see {@link Evaluation#plan}. */
+    /**
+     * One encoded operation for each write, made before the evaluation so that the replica can
+     * reserve space. One that depends on the key's state is a placeholder of the largest size.
+     */
     private List<byte[]> planned = List.of();
 
     /**
@@ -167,6 +187,10 @@ public final class CommandRun {
      */
     private @Nullable Evaluation evaluation;
 
+    /**
+     * The high watermark when the command was evaluated. The evaluation has seen every change of
+     * its keys below this offset.
+     */
     private long evaluatedHighWatermark;
 
     Attempt(ReplicaStatus status) {
@@ -214,13 +238,14 @@ public final class CommandRun {
     }
 
     /**
-     * Returns the positions at which the command's ranges were scanned. Returns none, so that the
-     * ranges count as changed, if a scan came before a forced leader, whose log may have other
-     * operations at the same offsets. The bounds of older clients have no epoch, and must be
-     * believed.
+     * Returns the log positions at which the client scanned the command's ranges, or none, so that
+     * the ranges count as changed. It returns none if a scan is from an epoch before an operator
+     * forced an out-of-sync replica to lead, because that leader's log may have other operations at
+     * the same offsets. Older clients send positions without an epoch (0), which must be believed.
      */
     private Frontier trustedRead() {
       ShardMetadata agreed = host.metadata().shards().get(host.shard());
+      // Metadata that lags behind the replica cannot tell, so assume that this epoch was forced.
       long forced =
           agreed == null || agreed.epoch() < lookup.epoch() ? lookup.epoch() : agreed.forcedEpoch();
       boolean isOlder =
@@ -229,7 +254,10 @@ public final class CommandRun {
       return isOlder ? Frontier.EMPTY : command.read();
     }
 
-    /** Drops the values beyond the size of an answer, to bound the memory. */
+    /**
+     * Returns the entry, but without its value once the values read so far exceed the limit of an
+     * answer. That bounds the memory, and a check of existence or version still works.
+     */
     private Entry bounded(Entry stored) {
       storedBytes += stored.value().length();
       if (storedBytes <= limits.answerBytes) {
@@ -274,7 +302,11 @@ public final class CommandRun {
           this::onProposed);
     }
 
-    /** Leaves the value room to grow, but never so much that the room alone exceeds a record. */
+    /**
+     * Returns the bytes to reserve for the existing value of a command that changes only the
+     * expiry. It leaves the value room to grow, but never so much that the spare room alone would
+     * exceed the size limit of a record.
+     */
     private int roomForValue() {
       int needed = valueBytes(lookup);
       int most =
@@ -292,7 +324,7 @@ public final class CommandRun {
       if (!command.keepsValue() || valueBytes(newest) <= keptValueBytes) {
         return true;
       }
-      keptValueBytes = 2 * valueBytes(newest); // so that a growing value is soon overtaken
+      keptValueBytes = 2 * valueBytes(newest); // the next lookup reserves twice as much
       return false;
     }
 
@@ -349,7 +381,10 @@ public final class CommandRun {
       }
     }
 
-    /** True if every attempt logs the same one operation, however the shards are split. */
+    /**
+     * True if every attempt logs the same one operation, however the shards are split. This
+     * attempt's operation can then stand for that of an earlier attempt.
+     */
     private boolean isPlain() {
       return phase instanceof CommandPhase.Whole
           && operations.size() == 1
@@ -377,14 +412,18 @@ public final class CommandRun {
           : Problem.ID_IS_TAKEN;
     }
 
+    /** Returns the answer to a retry of a command that an earlier attempt has committed. */
     private Answer repeated(long offset, CommittedOperations earlier) {
       long highWatermark = host.status().highWatermark();
-      boolean hasKeys = host.status().epoch() == lookup.epoch(); // else it may have been split
+      // In a newer epoch the shard may have been split, and its high watermark would then say
+      // nothing about the command's keys.
+      boolean hasKeys = host.status().epoch() == lookup.epoch();
       long end = offset + Math.max(1, earlier.operations().size());
       Span seen = seen(lookup.epoch(), Math.max(end, hasKeys ? highWatermark : 0));
       return new Answer(true, 0, true, List.of(), List.of(), List.of(earlier), List.of(seen));
     }
 
+    /** Replies to a command that writes nothing, as soon as a STRONG read could be answered. */
     private void onNotMet(WriteResult.NotMet notMet) {
       long epoch = notMet.epoch();
       if (ReadRule.mayAnswer(host.status(), epoch, ledAlone, notMet.offset(), host::nowNanos)) {
@@ -407,6 +446,8 @@ public final class CommandRun {
       Span seen = seen(notMet.epoch(), notMet.offset() + 1);
       Evaluation evaluated = evaluation;
       if (evaluated == null) {
+        // An earlier attempt wrote nothing, and its reason is not recorded. A command with
+        // increments but no checks or scans can only have failed to compute a sum.
         boolean onlyAdds =
             command.checks().isEmpty() && command.scanned().isEmpty() && command.hasIncrements();
         return onlyAdds && phase instanceof CommandPhase.Whole
@@ -419,6 +460,7 @@ public final class CommandRun {
           : answer(evaluated.holds() && phase.mayWrite(), evaluated.failedCheck(), List.of(), seen);
     }
 
+    /** Returns the log position up to which the command has seen the changes of its keys. */
     private Span seen(long epoch, long endOffset) {
       return new Span(
           command.hull(),
@@ -455,7 +497,13 @@ public final class CommandRun {
       return values;
     }
 
-    /** A part that is not confirmed is aborted, so it does not matter if the log has it. */
+    /**
+     * Replies to a write that is, or may be, in the log without having been confirmed. For a
+     * prepared part of a cross-shard command, that is reported as a plain refusal: the whole
+     * command is then aborted, so it does not matter whether the log has the part.
+     *
+     * @param ofPart the refusal to report for such a part
+     */
     private void replyUnconfirmed(WriteResult result, Refusal ofPart) {
       if (phase instanceof CommandPhase.Prepare) {
         refuse(ofPart);

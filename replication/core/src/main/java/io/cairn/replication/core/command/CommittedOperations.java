@@ -24,22 +24,31 @@ import org.jspecify.annotations.Nullable;
 /**
  * The committed operations of a command in one shard. They follow each other in one record.
  *
+ * <p>They tell the version of each write, which is the offset of its operation. They also answer a
+ * retry: a replica remembers only the write id and the offset of a recent write (in its <i>retry
+ * window</i>), so {@link #recall} reads the rest from the log.
+ *
  * @param epoch the epoch of that record
  * @param offset the offset of the first operation
  * @param operations the encoded operations. In a cross-shard command, the first one is the commit
- *     decision, or ends this shard's prepared part.
+ *     decision, or the operation that ends this shard's prepared part. Both are <i>system
+ *     operations</i>, which change the shard's internal records and no key of a client.
  */
 public record CommittedOperations(int shard, long epoch, long offset, List<byte[]> operations) {
 
   /** Stands for operations that can no longer be read. */
   public static final CommittedOperations UNKNOWN = new CommittedOperations(0, 0, 0, List.of());
 
-  /** No key has this version, because every log begins with the start of an epoch. */
+  /**
+   * Stands for the version of a write whose operation was not found. No key has this version,
+   * because offset 0 of every log holds the record that starts an epoch.
+   */
   public static final long UNKNOWN_VERSION = 0;
 
   /**
-   * Reads what an earlier attempt has written. A shard that was split off since then knows the
-   * write's id, but the record is in the log of the shard that it came from. Reads from disk.
+   * Reads what an earlier attempt has written at this offset. A shard that was split off since then
+   * knows the write's id, but the record is in the log of the shard that it came from. Reads from
+   * disk.
    *
    * @return {@link #UNKNOWN} if no log of this node has the record
    */
@@ -68,7 +77,7 @@ public record CommittedOperations(int shard, long epoch, long offset, List<byte[
       for (boolean more = true; more && cursor.next(); ) {
         if (cursor.offset() >= offset) {
           operations.add(cursor.operation());
-          more = cursor.isJoined();
+          more = cursor.isJoined(); // true if the next operation is of the same command
         }
       }
       return new CommittedOperations(shard, record.epoch(), offset, operations);
@@ -77,6 +86,10 @@ public record CommittedOperations(int shard, long epoch, long offset, List<byte[
     }
   }
 
+  /**
+   * Returns the shard that logged this offset: the given shard, or the ancestor from which it was
+   * split later.
+   */
   private static int writerOf(ClusterMetadata metadata, int shard, long offset) {
     ShardMetadata known = metadata.shards().get(shard);
     ShardKeys.Origin origin = known == null ? null : known.keys().origin();
@@ -94,16 +107,18 @@ public record CommittedOperations(int shard, long epoch, long offset, List<byte[
 
   /**
    * True if the command may have logged these operations, which have its write id. False proves
-   * that the id was reused.
+   * that the id was reused for another command.
    *
-   * <p>True is no proof of a retry, because the log has results and not requests. It has an
-   * increment as a put of the sum, and 5 + 1 leaves the same bytes as 4 + 2 once the previous value
-   * is gone. It has a time to live as a deadline, without the clock reading that was added to it.
+   * <p>True is no proof of a retry, because the log has results and not requests. An increment is
+   * logged as a put of the sum, and 5 + 1 leaves the same bytes as 4 + 2 once the previous value is
+   * gone. A time to live is logged as a deadline, without the clock reading that was added to it.
    *
-   * @param planned the result of {@link Evaluation#plan}
+   * @param planned one encoded operation for each of the command's writes, from {@link
+   *     Evaluation#plan}
    */
   boolean mayBeResultOf(Command command, List<byte[]> planned) {
-    // Of a command over several shards, this record has only the deciding shard's writes.
+    // A record that begins with a system operation is from a cross-shard command, and has only the
+    // deciding shard's writes. So it proves nothing if a write is missing from it.
     boolean mayBePart = Operation.isSystem(operations.getFirst()) && !command.keepsValue();
     List<Long> versions = versions(command.writes(), List.of(this));
     return IntStream.range(0, planned.size())
@@ -136,7 +151,8 @@ public record CommittedOperations(int shard, long epoch, long offset, List<byte[
   }
 
   private static boolean isSame(byte[] logged, byte[] operation) {
-    boolean keepsExpiry = Operation.expiry(operation) == Long.MAX_VALUE; // see Evaluation.plan
+    // A planned put has this placeholder if it keeps whatever expiry the key has.
+    boolean keepsExpiry = Operation.expiry(operation) == Long.MAX_VALUE;
     return Operation.changesOneKey(logged)
         && Operation.key(logged).equals(Operation.key(operation))
         && Operation.isDelete(logged) == Operation.isDelete(operation)
@@ -146,8 +162,8 @@ public record CommittedOperations(int shard, long epoch, long offset, List<byte[
 
   /**
    * Returns the version of each write. It matches writes by key rather than by position, because
-   * the shards may have changed since the writes were logged. A clear has the version with which it
-   * deleted its first key.
+   * the shards may have changed since the writes were logged. A clear (a range delete) has the
+   * version with which it deleted its first key.
    */
   static List<Long> versions(List<Write> writes, List<CommittedOperations> logged) {
     Map<Key, Long> ofKeys = new TreeMap<>();
@@ -170,7 +186,8 @@ public record CommittedOperations(int shard, long epoch, long offset, List<byte[
         versions.add(ofKeys.getOrDefault(key, UNKNOWN_VERSION));
         continue;
       }
-      // One shard has logged all clears of this key, in their order.
+      // Several clears may cover this key. The key's shard has logged them all in the command's
+      // order, so skip one range delete for each earlier clear that covers the key.
       long before = writes.stream().limit(versions.size()).filter(w -> w.clears(key)).count();
       versions.add(
           ofRanges.stream()
@@ -183,7 +200,10 @@ public record CommittedOperations(int shard, long epoch, long offset, List<byte[
     return versions;
   }
 
-  /** Returns the position just after these operations; empty if they change no key. */
+  /**
+   * Returns the range of keys that these operations change, with the log position just after them.
+   * Empty if they change no key.
+   */
   public Optional<Span> seen() {
     Bound bound = new Bound(shard, epoch, offset + operations.size());
     return operations.stream()
@@ -196,7 +216,10 @@ public record CommittedOperations(int shard, long epoch, long offset, List<byte[
         .map(keys -> new Span(keys, bound));
   }
 
-  /** Returns the operations with a delete for each put, which is enough to find the versions. */
+  /**
+   * Returns the operations with each put replaced by a delete of the same key. That keeps them
+   * small when they are sent to another node, which needs only the keys to find the versions.
+   */
   public List<byte[]> withoutValues() {
     return operations.stream()
         .map(operation ->

@@ -19,6 +19,12 @@ import java.util.function.Consumer;
  * Commits or aborts the parts that a shard has prepared for transactions of other shards. Runs on
  * the shard's leader. If no decision arrives, it asks the deciding shard, so no part stays locked
  * after a failover. Not thread-safe.
+ *
+ * <p>This is a participant in a two-phase commit. A <i>part</i> is what a cross-shard transaction
+ * does in this shard. Once it is <i>prepared</i>, its writes are kept in the log but not visible,
+ * and its keys are locked. The <i>deciding shard</i>, that of the transaction's first key, then
+ * decides the outcome, and the part <i>ends</i>: its keys are unlocked, and after a commit its
+ * writes take effect.
  */
 public final class Participant {
   private final int shard;
@@ -33,7 +39,7 @@ public final class Participant {
   }
 
   /**
-   * Commits or aborts this shard's part of a transaction. Does nothing if the part has already
+   * Commits or aborts this shard's part of a transaction. Changes no key if the part has already
    * ended.
    *
    * @param done gets what the part has written, once its end is committed. It never runs if this
@@ -46,12 +52,19 @@ public final class Participant {
     List<byte[]> operations = new ArrayList<>();
     operations.add(OpenTransactions.end(id, commit && wasPrepared));
     if (commit && part != null) {
-      part.writes().forEach(write -> operations.add(write.clone())); // the leader changes them
+      // The writes are copied because the leader modifies operations in place when it logs them.
+      part.writes().forEach(write -> operations.add(write.clone()));
     }
+    // The guard runs when the replica orders the write. It writes nothing if the part has been
+    // prepared or ended since it was looked up above. The lookup has no keys, and only ties the
+    // write to this epoch.
     KeyLookup inThisEpoch = KeyLookup.atNothing(node.status().epoch());
     WriteGuard guard =
         new WriteGuard(
             inThisEpoch, operations, newest -> isPrepared(id) == wasPrepared ? operations : null);
+    // A commit has a write id that is derived from the transaction's id. If the decision arrives
+    // again, the replica reports a duplicate, and the first commit's operations are read from the
+    // log. BelowLevel is committed too, only on fewer replicas than a STRONG write needs.
     node.propose(
         guard,
         commit ? new WriteId(id.clientId(), id.number(), 0, true) : WriteId.NONE,

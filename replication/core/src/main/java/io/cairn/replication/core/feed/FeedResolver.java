@@ -38,6 +38,16 @@ import org.jspecify.annotations.Nullable;
  * end can continue. That place waits until the place in the <i>heir</i>, the neighbour that took
  * over the keys, has reached the merge. Then the two become one. A cursor that these rules cannot
  * follow is refused.
+ *
+ * <p>A split or merge shows in a shard's log as the first record of a new epoch, which names the
+ * range that the shard has from then on ({@code kept} in this class). The metadata remembers only
+ * the most recent merges, and a shard that was merged earlier is <i>forgotten</i>. Cursors from
+ * release 0.2 do not name the keys of their places, so {@link ShardLineage} must reconstruct them.
+ *
+ * <p>The refusals tell the client what to do. <i>Behind</i>: this replica lags, so ask another
+ * node. <i>Apart</i>: the places on both sides of a merge must be resumed in one stream.
+ * <i>Gone</i>: a merge has removed changes that the client needs. <i>Diverged</i>: the client has
+ * seen changes that the cluster has lost. After the last two, it must begin again with a snapshot.
  */
 public final class FeedResolver {
   private final ClusterMetadata metadata;
@@ -97,7 +107,9 @@ public final class FeedResolver {
       }
       long offset = source.highWatermark();
       Bound now = new Bound(shard, EpochHistory.epochBefore(source.epochHistory(), offset), offset);
+      // If the shard was split exactly here, the place stands only for the keys that it kept.
       boolean isBehindSplit = lineage.isSplitAt(now);
+      // The replica must have committed its log up to the shard's newest merge and split.
       if (now.epoch() < agreed.keys().mergedEpoch()
           || !lineage.keysAt(shard, now.epoch(), isBehindSplit).equals(keys)) {
         return FeedRefusal.behind(shard);
@@ -137,8 +149,14 @@ public final class FeedResolver {
     return refusal == null ? new FeedOpenResult.Accepted(feeds, waiting) : refusal;
   }
 
-  /** Finds the keys of each place, and checks that the places fit the request. */
+  /**
+   * Fills {@link #allPlaces} and {@link #ownPlaces} from the cursor, and checks that the places fit
+   * the request. Returns null if they do, or else the refusal.
+   */
   private @Nullable FeedRefusal loadPlacesOrNull(Cursor cursor) {
+    // The cursor's maker knew of more splits and merges than this node does. Normally this node
+    // lags. But the only node of a cluster cannot lag once it serves all shards, so it has lost
+    // them.
     if (cursor.keyChanges() > metadata.keyChanges()) {
       return isAlone() && metadata.shards().keySet().stream().allMatch(this::isServed)
           ? FeedRefusal.diverged(FeedRefusal.NO_SHARD)
@@ -161,7 +179,8 @@ public final class FeedResolver {
       }
     }
     if (!cursor.namesKeys() && !lineage.isComplete() && cursor.places().size() > named.size()) {
-      // This is the whole cursor. Keys without a place may have left with a forgotten shard.
+      // The cursor has more places than the request names, so it is the whole cursor and not one
+      // stream's part. A watched key without a place may have moved with a forgotten shard.
       KeySelection placed =
           KeySelection.of(allPlaces.values().stream().map(FeedPosition::keys).toList());
       if (!placed.containsAll(watched)) {
@@ -173,7 +192,8 @@ public final class FeedResolver {
         .forEach(p -> ownPlaces.put(p.shard(), p));
     Frontier frontier = new Cursor(0, List.copyOf(ownPlaces.values())).frontierOrNull(watched);
     if (frontier == null) {
-      // Release 0.2 let a place pass a merge that brought watched keys.
+      // Two places claim the same key. That is invalid, except in a cursor of release 0.2, which
+      // let the heir's place pass a merge that brought it watched keys.
       return cursor.namesKeys() || ownPlaces.keySet().stream().noneMatch(metadata::isMerged)
           ? FeedRefusal.invalid("The cursor has two places for some of the keys.")
           : FeedRefusal.gone(ownPlaces.firstKey());
@@ -204,6 +224,7 @@ public final class FeedResolver {
       return refusal;
     }
     feeds.add(feed);
+    // The place must stand for exactly the watched keys that its shard had at that point.
     KeySelection had =
         watchedOf(lineage.keysAt(shard, place.bound().epoch(), place.isBehindSplit()));
     if (lineage.isComplete() && !had.isSameAs(feed.keys())) {
@@ -212,6 +233,8 @@ public final class FeedResolver {
           : FeedRefusal.invalid("The cursor names keys that shard " + shard + " did not have.");
     }
     // A stream that would end at once must not begin: its client would open it again and again.
+    // That is so if the next record is a merge that brings watched keys, or a split whose new shard
+    // is forgotten, so that the place cannot become two.
     LogRecord next = epochStartOrNull(source, place.bound().offset());
     Range kept = next == null ? null : KeySelection.keptOrNull(next);
     FeedStopReason obstacle = kept == null ? null : feed.obstacleOrNull(kept);
@@ -226,6 +249,7 @@ public final class FeedResolver {
         : null;
   }
 
+  /** Checks that the replica's log continues from the feed's place. Returns null if it does. */
   private @Nullable FeedRefusal attachOrNull(ShardFeed feed, FeedSource source) {
     Bound at = feed.place().bound();
     FeedStopReason obstacle = feed.attachOrNull(source);
@@ -258,7 +282,13 @@ public final class FeedResolver {
 
   // Merges
 
-  /** Joins the place at the end of a merged shard with that of its neighbour, or lets it wait. */
+  /**
+   * Follows a place in a merged shard into the heir. It joins the place with the heir's if that has
+   * reached the merge, and otherwise lets it wait. Returns null in both cases, or else the refusal.
+   *
+   * @param end the place in the merged shard, which can continue only from the end of that shard's
+   *     log
+   */
   private @Nullable FeedRefusal followMergeOrNull(MergedShard merged, FeedPosition end) {
     int into = merged.into();
     ShardMetadata heir = metadata.shards().get(into);
@@ -279,6 +309,7 @@ public final class FeedResolver {
       waiting.add(end);
       return null;
     }
+    // The heir needs a place of its own only if it had watched keys before the merge.
     KeySelection earlier = watchedOf(lineage.keysAt(into, merged.sinceEpoch() - 1, true));
     if (heirPlace == null && !earlier.isEmpty()) {
       return missingPlaceRefusal(earlier, into, merged.sinceEpoch() - 1);
@@ -287,6 +318,7 @@ public final class FeedResolver {
     if (source == null) {
       return FeedRefusal.noReplica(into);
     }
+    // Find the record of the merge in the heir's log: it starts the first epoch with the new keys.
     List<EpochStart> history = source.epochHistory();
     int index = 0;
     while (index < history.size() && history.get(index).epoch() < merged.sinceEpoch()) {
@@ -298,6 +330,7 @@ public final class FeedResolver {
     long offset = index == history.size() ? Long.MAX_VALUE : history.get(index).startOffset();
     LogRecord first = epochStartOrNull(source, offset);
     Range kept = first == null ? null : KeySelection.keptOrNull(first);
+    // The heir's place must stand just before that record, and lose no watched key through it.
     boolean hasArrived =
         heirPlace == null
             || (heirPlace.bound().offset() == offset
@@ -317,7 +350,10 @@ public final class FeedResolver {
     return refusal == null ? joinOrNull(end, heirPlace, into, first, kept) : refusal;
   }
 
-  /** True if the cursor has a place from which the shard's first place has yet to be split off. */
+  /**
+   * True if the cursor has no place in this shard yet, but will get one: it has a place for the
+   * shard's keys that has not passed the split which created the shard.
+   */
   private boolean isOnItsWayTo(ShardMetadata shard) {
     Origin origin = shard.keys().origin();
     if (origin == null) {
@@ -330,6 +366,14 @@ public final class FeedResolver {
 
   /**
    * Joins the two places into one, just after the record of the merge. That record changes no key.
+   * Returns null on success, or else the refusal.
+   *
+   * <p>A feed that begins with a snapshot copies the entries in key order, and a place has only one
+   * key from which that copy continues. So the places can be joined only if all keys that are yet
+   * to be copied come after all that have been copied.
+   *
+   * @param first the record of the merge in the heir's log
+   * @param kept the heir's range after the merge
    */
   private @Nullable FeedRefusal joinOrNull(
       FeedPosition end, @Nullable FeedPosition heirPlace, int into, LogRecord first, Range kept) {
@@ -356,8 +400,11 @@ public final class FeedResolver {
   }
 
   /**
-   * Returns the refusal for a merge at which this stream has no place for some of the keys. Another
-   * stream may bring it, unless the cursor shows that it has not even reached the merged shard.
+   * Returns the refusal for a merge at which this stream has no place for some of the watched keys.
+   * Usually another stream has that place, and the client must resume both together (apart). The
+   * changes are gone instead if the metadata remembers no merge into the heir after this epoch, or
+   * if the cursor's place for those keys is still in a third shard, and so has not even reached the
+   * shard that was merged.
    */
   private FeedRefusal missingPlaceRefusal(KeySelection keys, int heir, long epoch) {
     boolean isLate =
@@ -368,6 +415,7 @@ public final class FeedResolver {
         : FeedRefusal.gone(heir);
   }
 
+  /** Returns the shard into which this one was merged, or the shard itself if none is known. */
   private int heirOf(int shard) {
     MergedShard merged = metadata.former().mergedOrNull(shard);
     return merged == null ? shard : merged.into();

@@ -36,7 +36,11 @@ public final class ShardFeed {
     /** True if the sink cannot take more now. */
     boolean isFull();
 
-    /** False if the sink has reached an exact limit, which holds even within a transaction. */
+    /**
+     * True if a sink that is full still takes the rest of a transaction, so that the transaction is
+     * not divided. False once it has reached a limit that must hold exactly, such as the number of
+     * changes that the client asked for.
+     */
     default boolean mayOverfill() {
       return true;
     }
@@ -76,21 +80,44 @@ public final class ShardFeed {
   /** The watched keys that lie in this shard. */
   private final KeySelection keys;
 
-  // The feed's position; FeedPosition explains these fields
+  // The feed's position, as in FeedPosition
+
   private final int shard;
+
+  /** The key range that the position stands for, whether or not all of it is watched. */
   private KeySelection.Range range;
+
+  /** The epoch of the last operation before {@link #offset}. */
   private long epoch;
+
+  /** Every change below this offset has been sent or skipped. */
   private long offset;
+
+  /**
+   * The CRC of the record with the last operation before {@link #offset}; 0 if it is unknown. It
+   * reveals a log that has other records at the same epochs and offsets, as after a restore.
+   */
   private int crc;
+
+  /** The first key that has yet to be copied from the store; null if nothing is left to copy. */
   private @Nullable Key copyFrom;
+
+  /**
+   * True if the shard was split exactly at {@link #offset}, and the keys that moved to the new
+   * shard already have a position of their own.
+   */
   private boolean isBehindSplit;
 
-  /** Set by {@link ParkedFeeds} only. */
+  /**
+   * True while the feed has caught up and {@link ParkedFeeds} reads the log on its behalf. Only
+   * that class sets it.
+   */
   boolean parked;
 
   /** The replica whose log was found to match this feed's position; null before that check. */
   private @Nullable FeedSource source;
 
+  /** Why the last call of {@link #advance} has stopped; null if it has not. */
   private @Nullable FeedStopReason obstacle;
 
   /** The shard's keys after the split or merge at which the feed has stopped. */
@@ -170,7 +197,10 @@ public final class ShardFeed {
     return obstacle;
   }
 
-  /** Returns why the feed must stop where its shard gets this range; null if it need not. */
+  /**
+   * Returns why the feed must stop where its shard gets this range; null if it need not. A range
+   * that only adds watched keys comes from a merge, and one that takes some away from a split.
+   */
   @Nullable FeedStopReason obstacleOrNull(KeySelection.Range newRange) {
     KeySelection then = watched.and(KeySelection.of(newRange));
     return then.isSameAs(keys)
@@ -196,6 +226,7 @@ public final class ShardFeed {
     try (ReplicaLog.Reader check = replica.read(Math.max(replica.startOffset(), offset - 1))) {
       LogRecord near = check.nextOrNull(); // null only if the log is empty
       if (near != null) {
+        // If the log begins at the position, its first record has the CRC of the one before it.
         int logged = near.baseOffset() < offset ? near.crc() : near.previousCrc();
         if (crc != 0 && crc != logged) {
           return FeedStopReason.DIVERGED;
@@ -250,7 +281,10 @@ public final class ShardFeed {
     return reader != null;
   }
 
-  /** The most memory that records take until {@link #release}, here and in the reader's buffer. */
+  /**
+   * Returns the most memory that the feed holds until {@link #release}: its largest record, once
+   * here and once in the reader's buffer.
+   */
   public long heldBytes() {
     return 2L * largestBytes;
   }
@@ -289,9 +323,10 @@ public final class ShardFeed {
   }
 
   /**
-   * Adopts the shard's new range and returns true, unless that adds or removes watched keys. The
-   * position's range only shrinks, because another stream may have the position of the keys that a
-   * merge has added.
+   * Handles a record that sets the shard's range, after a split or merge. Returns false, and notes
+   * why the feed stops, if the new range adds or removes watched keys. Otherwise the position's
+   * range shrinks to fit, but it never grows: the client may have a position for the keys that a
+   * merge has added in another of its streams.
    */
   private boolean acceptRange(KeySelection.Range newRange) {
     obstacle = obstacleOrNull(newRange);
@@ -393,10 +428,15 @@ public final class ShardFeed {
     return Progress.MORE;
   }
 
+  /**
+   * Sends the snapshot's entries until the sink is full or the range {@code rest} is finished, and
+   * moves {@link #copyFrom} past them.
+   */
   private void copy(FeedSource.Copy entries, KeySelection.Range rest, Sink sink) {
     byte[] last = null;
     try {
-      // A reader with an exact limit may stop here, so it must learn whether the copy is complete.
+      // A client that has reached its exact limit may stop here, so it must learn whether the copy
+      // is complete. The loop then looks for one more entry, without sending it.
       while (!sink.isFull() || !sink.mayOverfill()) {
         if (!entries.next()) {
           last = null;

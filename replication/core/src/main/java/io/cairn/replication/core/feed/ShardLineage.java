@@ -21,18 +21,28 @@ import org.jspecify.annotations.Nullable;
  * <p>A shard gains keys by a merge at the first record of an epoch, and loses keys by a split after
  * the last. So its time is counted in half epochs: {@code 2e} for the records of epoch e, {@code 2e
  * + 1} for a split that ends it.
+ *
+ * <p>A split takes a new <i>child</i> shard from its <i>parent</i>, and a merge gives a shard's
+ * keys to a neighbour, its <i>heir</i>. The metadata keeps only the most recently merged shards,
+ * and older ones are <i>forgotten</i>.
  */
 public final class ShardLineage {
 
   /** The past of one shard. */
   private static final class Past {
+    /** The keys that it has now, or had when it was merged into another shard. */
     private final Range latest;
+
+    /** The split that created it; null for one of the cluster's first shards. */
     private final @Nullable Origin origin;
 
     /** The shards that were split from it, by the offset of the split. */
     private final NavigableMap<Long, Integer> children = new TreeMap<>();
 
-    /** The keys that it has given away or taken over, by time. */
+    /**
+     * The keys that it has given away in a split (at odd times), or taken over in a merge (at even
+     * times).
+     */
     private final NavigableMap<Long, Range> moved = new TreeMap<>();
 
     /** The keys that it had before each of these times. */
@@ -71,7 +81,11 @@ public final class ShardLineage {
     pasts.descendingMap().forEach(this::undo); // a shard has a higher number than its parent
   }
 
-  /** Undoes a shard's splits and merges, newest first, and tells its parent what it was given. */
+  /**
+   * Works out a shard's earlier ranges by undoing its splits and merges, newest first. What remains
+   * is the range with which it was created, and that is recorded as a split in its parent's past.
+   * So a shard must be handled before its parent.
+   */
   private void undo(int shard, Past past) {
     Range keys = past.latest;
     for (Map.Entry<Long, Range> change : past.moved.descendingMap().entrySet()) {
@@ -121,7 +135,10 @@ public final class ShardLineage {
     Past past = pasts.get(place.shard());
     ShardMetadata shard = metadata.shards().get(place.shard());
     long epoch = place.bound().epoch();
-    // The oldest merges are forgotten first, and an epoch begins with at most one.
+    // A forgotten merge matters only if it came after the position. None did if the shard's newest
+    // merge is no later than the position's epoch. Nor did any if a merge up to the start of the
+    // next epoch is remembered, because the oldest merges are forgotten first, and an epoch begins
+    // with at most one.
     boolean isKnown =
         past != null
             && (isComplete()
@@ -132,6 +149,7 @@ public final class ShardLineage {
     return isKnown ? keysAt(place.shard(), epoch, place.isBehindSplit()) : null;
   }
 
+  /** True if a shard that is still remembered was split off exactly at this position. */
   boolean isSplitAt(Bound at) {
     return childOrNull(at) != null;
   }

@@ -12,15 +12,20 @@ import org.jspecify.annotations.Nullable;
  * What a damaged replica is known to have held. Decides whether its files may be the last copy of
  * acknowledged writes, and must therefore be kept (invariant I16).
  *
- * <p>The check is the same as for a healthy replica that joins a leader. The two histories show
- * where the logs diverge. A record after that offset counts as confirmed if it is known to be
- * committed, has an EVENTUAL write, or cannot be read. The others are the usual leftovers of a
- * failover.
+ * <p>The files are compared with their <i>successor</i>: the copy that is to replace them, or the
+ * replicas on other nodes. As when a healthy replica joins a leader, the two histories of epochs
+ * show the offset at which the logs diverge. A record after that offset may have been acknowledged
+ * if it is known to be committed, has an EVENTUAL write (which is acknowledged before it is
+ * committed), or cannot be read. The other records are <i>leftovers</i>: uncommitted records, such
+ * as any failover truncates.
  *
- * @param mark a committed record of the replica
+ * @param history the replica's epochs and their end offsets
+ * @param mark the epoch and end offset of a record of the replica that is known to be committed
  * @param committedOffset everything below it is known to be committed
- * @param endOffset the end of the records that the replica has not saved as cut off
- * @param hasStore false if only the log is left, because the store has made room for a copy
+ * @param endOffset the end of the replica's records, without any last ones that it has already
+ *     saved to its file of truncated writes
+ * @param hasStore false if only the log is left, because the store was deleted to make room for a
+ *     copy
  */
 public record DamagedReplicaState(
     ReplicaHistory history,
@@ -36,20 +41,25 @@ public record DamagedReplicaState(
   }
 
   /**
-   * Returns the records that the successor lacks, which are to be saved as cut off. Returns null if
-   * it may lack acknowledged writes, so that the files must be kept.
+   * Returns the leftovers, which the caller saves as truncated writes before it deletes the files.
+   * Returns null if the successor may lack acknowledged writes, so that the files must be kept.
    */
   public <E extends Exception> @Nullable List<LogRecord> leftoversOrNull(
       ReplicaHistory successor, Log<E> log) throws E {
     long common = history.commonEndOffset(successor);
-    // A source may not know the epochs that the store was compared with before it was deleted.
+    // A store is deleted only after a comparison has shown that nothing acknowledged is lost. The
+    // copy may then come from a node whose history does not reach back to this replica's epochs, so
+    // that the logs only seem to diverge early. The earlier comparison stands in that case, unless
+    // the successor is certain to lack the marked record.
     boolean wasCompared =
         !hasStore
             && successor.beginsAfter(mark.epoch())
             && common < committedOffset
             && !successor.lacks(mark);
     long from = wasCompared ? committedOffset : common;
-    // A doubtful leader may also lack records that were committed after the replica's last mark.
+    // Records below this offset may be committed. If a later leader was forced, or elected without
+    // a comparison of the logs (a doubtful epoch), it may lack committed records of which this
+    // replica did not know that they were committed. Then any record may be one.
     long confirmed = successor.doubtfulEpoch() > history.lastEpoch() ? endOffset : committedOffset;
 
     List<LogRecord> leftovers = new ArrayList<>();
@@ -63,6 +73,8 @@ public record DamagedReplicaState(
             leftovers.add(record);
           }
         });
+    // The files may go only if the leftovers account for every offset after the divergence. A
+    // record that could not be read leaves a gap, as does one that may have been acknowledged.
     long explained = leftovers.stream().mapToLong(LogRecord::count).sum();
     return wasCompared || from + explained >= endOffset ? leftovers : null;
   }

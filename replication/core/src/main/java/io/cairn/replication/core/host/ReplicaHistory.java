@@ -23,10 +23,17 @@ import java.util.TreeMap;
  * to the smaller of its two ends. Offsets alone prove nothing: a leader on an old copy of its disk
  * uses them again.
  *
- * @param epochEnds the end offset of each epoch that is known. Epoch 0 stands for an unknown one.
- * @param startCrcs the CRC of each epoch's first record, if it is known. It reveals an epoch whose
- *     number was given out again, because old disks have also taken the metadata back in time.
- * @param doubtfulEpoch see {@link ShardMetadata#doubtfulEpoch}; not part of {@link #toText}
+ * @param epochEnds the end offset of each epoch that is known. For example, {@code 3=100, 5=250}
+ *     means that epoch 3 ended at offset 100, and that epoch 5 has the offsets from there to 250.
+ *     Epoch 0 stands for records whose epoch is unknown. A history that reaches back to offset 0
+ *     also has an entry for epoch 0, with the end of its first epoch, so that it can be compared
+ *     with such records.
+ * @param startCrcs the CRC of each epoch's first record, if it is known. If old copies of disks
+ *     have also taken the metadata back in time, an epoch's number can be given out twice, and only
+ *     this CRC tells the two apart.
+ * @param doubtfulEpoch the newest epoch whose leader may have lacked committed records, because it
+ *     was forced by an operator or elected without a comparison of the logs; 0 for none. It is not
+ *     part of {@link #toText}.
  */
 public record ReplicaHistory(
     Map<Long, Long> epochEnds, Map<Long, Integer> startCrcs, long doubtfulEpoch) {
@@ -61,9 +68,12 @@ public record ReplicaHistory(
   }
 
   /**
-   * Returns the history of a copy of a store.
+   * Returns the history of a log, or of a copy of a store, whose last record has the epoch {@code
+   * lastEpoch} and ends at {@code endOffset}.
    *
-   * @param starts of the source's log, which may have grown since; none from an earlier release
+   * @param starts the first offset of each epoch in the log, or in the log of the copy's source.
+   *     Later epochs are ignored, because that log may have grown since. Empty if the copy is from
+   *     an earlier release.
    */
   public static ReplicaHistory of(List<EpochStart> starts, long lastEpoch, long endOffset) {
     Map<Long, Long> ends = new TreeMap<>();
@@ -88,7 +98,10 @@ public record ReplicaHistory(
     return merged == null ? NONE : of(List.of(), merged.lastEpoch(), merged.endOffset());
   }
 
-  /** Returns the history of a copy of the store, given that of its log. */
+  /**
+   * Returns this history cut back to a record with this epoch and end offset. That turns the
+   * history of a log into the history of a copy of its store.
+   */
   public ReplicaHistory upTo(long lastEpoch, long endOffset) {
     return of(starts(), lastEpoch, endOffset).with(startCrcs, 0);
   }
@@ -98,10 +111,11 @@ public record ReplicaHistory(
   }
 
   /**
-   * Extends {@code later}, the newer history of a log that has been trimmed since, with the earlier
-   * epochs that this history still knows. Two logs that share an epoch share all earlier ones. So
-   * if this history lacks the first epoch of the later one, as after an earlier release has trimmed
-   * the log, it tells nothing about it.
+   * Returns {@code later}, the newer history of a log that has been trimmed since, extended by the
+   * earlier epochs that this history still knows. Two logs that share an epoch share all earlier
+   * ones, so the first epoch of {@code later} links the two histories. If this history lacks that
+   * epoch, as after an earlier release has trimmed the log, nothing links them, and {@code later}
+   * is returned as it is.
    */
   public ReplicaHistory continuedBy(ReplicaHistory later) {
     long link = new TreeMap<>(later.epochEnds).firstKey();
@@ -133,6 +147,7 @@ public record ReplicaHistory(
     return starts;
   }
 
+  /** True if this history does not reach back to the epoch. */
   boolean beginsAfter(long epoch) {
     return epochEnds.keySet().stream().allMatch(known -> known > epoch);
   }
@@ -155,7 +170,7 @@ public record ReplicaHistory(
         long end = epochEnds.getOrDefault(epoch, 0L);
         common = Math.max(common, Math.min(end, otherEnd));
         if (epoch > 0 && end > otherEnd) {
-          break; // later epochs can only share their numbers
+          break; // the logs diverge here, so later epochs share nothing but their numbers
         }
       }
     }
@@ -163,8 +178,11 @@ public record ReplicaHistory(
   }
 
   /**
-   * True if this history is certain to lack the marked record. False if it has the record, or does
-   * not reach back far enough to tell.
+   * True if this history is certain to lack the marked record, a committed record that is
+   * identified by its epoch and end offset. That is so if the history has an earlier epoch but not
+   * the record's, or if the record's epoch ends too early. If it begins after that epoch, it is so
+   * only if even its first epoch ends too early. False if it has the record, or does not reach back
+   * far enough to tell.
    */
   public boolean lacks(CommitMark mark) {
     TreeMap<Long, Long> ends = new TreeMap<>(epochEnds);
@@ -175,8 +193,9 @@ public record ReplicaHistory(
   }
 
   /**
-   * True if this history may lack acknowledged records of a sound replica with this mark, so that
-   * {@link DamagedReplicaState} must judge its files before they are deleted.
+   * True if this history may lack acknowledged records of an undamaged replica that is known to
+   * have the marked record, so that {@link DamagedReplicaState} must judge its files before they
+   * are deleted.
    */
   public boolean mayLackWritesOf(CommitMark mark) {
     return lacks(mark) || doubtfulEpoch > mark.epoch();

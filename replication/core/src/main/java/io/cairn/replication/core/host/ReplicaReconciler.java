@@ -26,7 +26,11 @@ import org.jspecify.annotations.Nullable;
  * <p>New metadata takes effect in two steps. It is <i>routed</i> when the node routes requests by
  * it, and a replica is <i>told</i> when it receives it. Slow work runs as a <i>job</i> of the
  * {@link ReconcilerHost}. A split takes a new shard from its <i>parent</i>, and a merge gives a
- * shard's keys to its <i>heir</i>.
+ * shard's keys to its <i>heir</i>. The {@link Origin} of a new shard names the parent, and the
+ * epoch and offset of the split. Its <i>source</i> is the parent or earlier ancestor from whose
+ * files on this node it can be made. A replica that the node no longer needs first
+ * <i>withdraws</i>, which means that it stops for good, and is then deleted. Variables named {@code
+ * agreed} hold a shard's entry in the metadata.
  *
  * <p>A replica keeps its keys until the shard that takes them over has them on this node (I17). So
  * a new shard is made from whatever its parent has here, also on a node that has missed the split.
@@ -73,12 +77,15 @@ public final class ReplicaReconciler {
   /** The replicas that will be deleted, with the metadata that took each from this node. */
   private final Map<Integer, ClusterMetadata> leaving = new TreeMap<>();
 
-  /** The shards that {@link ReplicaRepairs} has stopped. It alone opens or deletes them. */
+  /**
+   * The <i>suspended</i> shards, which are left to {@link ReplicaRepairs} because their replica is
+   * damaged or has no data. Only that class opens or deletes them.
+   */
   private final Set<Integer> suspended = new TreeSet<>();
 
   /**
-   * The suspended shards that come from a split but have no data on this node yet, and must not run
-   * without any.
+   * The suspended shards that come from a split, but could not be made from a source yet. They have
+   * no data on this node, and must not run without any.
    */
   private final Set<Integer> unmade = new TreeSet<>();
 
@@ -132,8 +139,9 @@ public final class ReplicaReconciler {
   }
 
   /**
-   * True if the last {@link #advance} has left at most deletions to do. Those may wait for a leader
-   * that is lost, while this node is needed to lead other shards.
+   * True if the last {@link #advance} has left at most deletions to do. The node must not wait for
+   * those before it reports itself ready: a deletion may wait for a leader that is lost, while this
+   * node is needed to lead other shards.
    */
   public boolean isReady() {
     return isReady;
@@ -152,7 +160,8 @@ public final class ReplicaReconciler {
    * A new shard that does not run, because it has no data on this node.
    *
    * @param parent the shard from which it was split, or an earlier ancestor that has its keys
-   * @param mayHaveKeys false if only a copy from another node can help
+   * @param mayHaveKeys true if the parent's files on this node may still supply the keys; false if
+   *     only a copy from another node can help
    */
   public record Wait(int shard, int parent, boolean mayHaveKeys) {}
 
@@ -208,6 +217,7 @@ public final class ReplicaReconciler {
     return !awaiting(shard).isEmpty() || isNeededByHeir(shard);
   }
 
+  /** Takes a suspended shard back from {@link ReplicaRepairs}. */
   void resume(int shard) {
     suspended.remove(shard);
     unmade.remove(shard);
@@ -252,8 +262,13 @@ public final class ReplicaReconciler {
   }
 
   /**
-   * True if the shard can be neither split now, nor opened empty. An empty replica that counts as
-   * in sync could be elected. An operator can force one only after every replica has lost its data.
+   * True if the shard can be neither split from its source now, nor opened empty.
+   *
+   * <p>With a source, it waits while that source is suspended or its store is closed. Without one,
+   * a shard that comes from a split must not start empty if this node counts as in sync, because
+   * the empty replica could be elected. The exception is a replica that an operator has forced to
+   * lead since the split, as the only one in sync. That is possible only after every replica has
+   * lost its data.
    */
   private boolean mustWait(ShardMetadata agreed, @Nullable Origin source) {
     if (source != null) {
@@ -265,6 +280,7 @@ public final class ReplicaReconciler {
         && (agreed.forcedEpoch() <= origin.epoch() || agreed.isr().size() > 1);
   }
 
+  /** True if the child has yet to get its keys from this node's files of the parent. */
   private boolean needs(@Nullable ShardMetadata child, int parent) {
     Origin source = child == null ? null : neededSourceOrNull(child);
     return source != null && source.shard() == parent;
@@ -281,7 +297,8 @@ public final class ReplicaReconciler {
     if (source == null || own == null || own.logEndOffset() == 0) {
       return source;
     }
-    // A crash may have interrupted the copy of the parent's last records.
+    // The shard has data, but a crash may have interrupted the copy of the parent's last records.
+    // If the parent, which is still recovering from the restart, has a longer log, split again.
     ReplicaStatus parent = runningOrNull(source.shard());
     boolean isBehind =
         parent != null
@@ -292,9 +309,10 @@ public final class ReplicaReconciler {
   }
 
   /**
-   * Finds the nearest ancestor that has data on this node, and returns the split that takes the
-   * shard's keys from it. Returns null if the ancestor has heard of that split, because its log and
-   * its store may then move on at any time.
+   * Finds the shard's source, the nearest ancestor that has data on this node, and returns the
+   * split that takes the shard's keys from it. Returns null if there is none, or if that ancestor
+   * has already been told of the split or is about to be deleted. Its log and its store may then
+   * move on at any time.
    */
   private @Nullable Origin sourceOrNull(ShardMetadata agreed) {
     int child = agreed.shard();
@@ -325,14 +343,16 @@ public final class ReplicaReconciler {
   }
 
   /**
-   * Starts the job that copies the parent's store for a new shard. A parent whose log ends at the
-   * split first applies that log, because all of it is committed. From any other parent the new
-   * shard begins as a replica that has fallen behind.
+   * Starts the job that copies the parent's store for a new shard. If the parent's log ends exactly
+   * at the split, the job waits until the parent has applied that log. All of it is committed, and
+   * the parent is informed of that if it does not know yet. Any other parent is copied as it is,
+   * and the new shard begins as a replica that has fallen behind.
    */
   private void maybeSplit(ShardMetadata agreed, Origin source) {
     ReplicaStatus parent = Invariant.checkPresent(host.statusOrNull(source.shard()), "a parent");
     boolean isAtSplit = !parent.role().isOver() && host.logEndsAt(source);
-    // A disk restored from an old copy lacks records. The new shard's leader notices that.
+    // An in-sync replica that has restarted, and whose log no leader has checked since, is exempt:
+    // its disk may be an old copy that lacks records. The new shard's leader notices that.
     Invariant.check(
         isAtSplit
             || !agreed.isr().contains(self.member())
@@ -384,6 +404,10 @@ public final class ReplicaReconciler {
             && unmade.stream().anyMatch(child -> needs(newest.shards().get(child), shard)));
   }
 
+  /**
+   * True while the parent still runs in the epoch of the split, so that the new shard must not take
+   * part yet (step 3 in the class comment).
+   */
   private boolean waitsForParent(ShardMetadata agreed) {
     Origin origin = agreed.keys().origin();
     if (origin == null || !agreed.involves(self.nodeId())) {
@@ -428,7 +452,8 @@ public final class ReplicaReconciler {
 
   /**
    * True if the shard was merged, and its data must stay because a replica that has missed the
-   * merge may still have to lead.
+   * merge may still have to lead. That is so while a shard that now owns the keys has no leader, or
+   * while this node's replica of that shard is out of sync and has not reached the merge.
    */
   private boolean isNeededByHeir(int shard) {
     MergeSuccessors successors = MergeSuccessors.of(newest, shard);

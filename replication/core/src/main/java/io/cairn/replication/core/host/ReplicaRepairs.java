@@ -24,19 +24,26 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>If another in-sync replica runs, a damaged one hands over the lead, stops, and leaves the
  * in-sync replicas. Then a verified copy from the leader replaces its log and store in one step.
- * That copy has the leader's whole log, and so all that the replica has ever acknowledged. So a
- * replica is never empty, and loses nothing even if a late proposal of the leader counts it as in
- * sync again (I16).
+ * That copy has the leader's whole log, and so all that the replica has ever acknowledged. This
+ * matters because a delayed proposal of the leader may put the replica back into the in-sync
+ * replicas (the ISR) at any time. Even then the replica is not empty, and has lost nothing
+ * (invariant I16).
  *
  * <p>If the disk has no room for both, the store of a {@linkplain #isDispensable dispensable}
  * replica is deleted first. The replica then cannot be opened, so it is still never empty.
  *
  * <p>While no other replica is known to be better, the damaged one runs and serves what it can. Its
- * files also stay while they are {@linkplain ReplicaReconciler#isAwaited awaited} by another shard.
- * A new shard that cannot be made from them is treated like a damaged one, but has no files to
- * reopen.
+ * files also stay while they are {@linkplain ReplicaReconciler#isAwaited awaited} by another shard,
+ * such as a new shard that a split has yet to make from them. A new shard that cannot be made from
+ * them (an <i>unmade</i> one) is treated like a damaged one, but has no files to reopen.
+ *
+ * <p>A leader has two ways to give up the lead. A <i>transfer</i> names the successor, which must
+ * be <i>checked</i>: a leader has seen its log since it last restarted. A <i>resignation</i> names
+ * nobody, and works without a checked successor. Variables named {@code agreed} hold a shard's
+ * entry in the metadata.
  */
 public final class ReplicaRepairs {
+  /** The pause before a failed job or an unanswered proposal is repeated. */
   private static final long RETRY_NANOS = 500_000_000L;
 
   /** The pause before damaged files are tried again. The operator may mend them meanwhile. */
@@ -49,9 +56,16 @@ public final class ReplicaRepairs {
   private static final long DISTRUST_NANOS = 3_600_000_000_000L;
 
   private enum Job {
+    /** Closes the damaged replica, and keeps its files. */
     STOP,
+
+    /** Fetches and verifies a copy from the leader, and keeps it beside the damaged files. */
     COPY,
+
+    /** Opens the replica on the copy if there is one, and otherwise on its own files. */
     REOPEN,
+
+    /** Deletes the files, because the shard has moved to other nodes or was merged. */
     DISCARD
   }
 
@@ -72,15 +86,18 @@ public final class ReplicaRepairs {
     long damagedEpoch;
 
     /**
-     * The shard's version at the last proposal. A newer version shows that the proposal was
-     * answered, and ends the wait for {@link #nextStepNanos}.
+     * The shard's version at the last proposal, or -1 if none awaits its answer. A newer version
+     * shows that the proposal was answered, and ends the wait for {@link #nextStepNanos}.
      */
     long proposedAtVersion = -1;
 
     /** The epoch of the last resignation; 0 for none. */
     long resignedEpoch;
 
+    /** The earliest time for the next job or proposal. */
     long nextStepNanos;
+
+    /** The earliest time for the next attempt to reopen the damaged files. */
     long nextReopenNanos;
 
     Repair(long nowNanos) {
@@ -253,7 +270,8 @@ public final class ReplicaRepairs {
       Repair repair, ClusterMetadata metadata, ShardMetadata agreed, long nowNanos) {
     List<Integer> healthy = healthyReplicas(metadata, agreed, nowNanos);
     IsrChange change = changeOrNull(repair, metadata, agreed, healthy);
-    // If leadership returns after a resignation, the unchecked members cannot run either.
+    // This node has resigned before, and the lead has come back to it. So the other in-sync
+    // replicas cannot run either, and resigning again at once would not help.
     boolean leadsAgain =
         change instanceof IsrChange.Resign
             && repair.resignedEpoch != 0
@@ -302,22 +320,28 @@ public final class ReplicaRepairs {
     }
   }
 
-  /** Returns the change that must come before a copy can be fetched, or null. */
+  /**
+   * Returns the change of the metadata that must come before a copy can be fetched, or null. If
+   * this node leads, it gives up the lead. If it is an in-sync follower, it leaves the ISR. If the
+   * leader has offered a damaged copy, a healthy replica is to lead instead.
+   */
   private @Nullable IsrChange changeOrNull(
       Repair repair, ClusterMetadata metadata, ShardMetadata agreed, List<Integer> healthy) {
     if (!agreed.hasLeader()) {
       return null;
     }
     if (agreed.leader() == self.nodeId()) {
-      // The other members may be on lost disks, which leaves this one as the last copy.
-      // A transfer needs a checked target, and a resignation does not.
       IsrChange transfer = transferOrNull(metadata, agreed, healthy);
+      // Without a healthy replica, this node keeps the lead: the others may have lost their disks,
+      // which leaves this one as the last copy. If no healthy one is checked yet, it resigns.
       return healthy.isEmpty() || transfer != null
           ? transfer
           : new IsrChange.Resign(agreed.shard(), self.nodeId(), agreed.epoch());
     }
     if (agreed.memberOrNull(self.nodeId()) != null) {
-      // The leader would propose the same, but its writes would wait for the lag timeout first.
+      // This is proposed in the leader's name. The leader would propose the same, but its writes
+      // would wait for the lag timeout first. NOT_SEEN avoids claiming that the members' logs have
+      // been checked.
       List<ProcessId> others =
           agreed.isr().stream()
               .filter(member -> member.nodeId() != self.nodeId())

@@ -20,10 +20,20 @@ import org.jspecify.annotations.Nullable;
  * each. The stand-aside policy asks it whether a link is broken or slow. It separates a link's own
  * delay from the delay that stalled processes and the cluster's own traffic cause. A link about
  * which nobody reports counts as working. Time is in ticks of 50 ms. Not thread-safe.
+ *
+ * <p>Each node measures its links with <i>probes</i>, small messages that the peer echoes. A
+ * <i>loss</i> is a probe that TCP had to retransmit, or a broken connection, in the last 15
+ * seconds. A link is <i>backlogged</i> if log records have recently had to wait for it, and
+ * <i>congested</i> if their sender also sends enough to explain that. The network is
+ * <i>saturated</i> if the congestion comes from the cluster's load and not from a few faulty nodes.
+ * For a while after that, each link is allowed some delay and losses for which nobody is blamed.
  */
 public final class LinkView {
 
-  /** The time that the other members get to connect to a member that has begun to vote. */
+  /**
+   * The time that the other members of the metadata quorum get to connect to a member that has
+   * begun to vote in it.
+   */
   private static final int VOTING_TICKS = 100;
 
   /**
@@ -32,7 +42,10 @@ public final class LinkView {
    */
   private static final long MICROS_PER_LOSS = 5_000;
 
-  /** The losses of a good long-distance link stay below this penalty, plus its round trip. */
+  /**
+   * A link is lossy once the penalty for its losses exceeds its round trip by this much. The losses
+   * of a good long-distance link stay below that.
+   */
   private static final long LOSSY_MICROS = 10 * MICROS_PER_LOSS;
 
   /** The approximate number of times that an echo waits for a thread at each end of a link. */
@@ -65,7 +78,7 @@ public final class LinkView {
    */
   private final Map<Integer, Entry> lastEntries = new TreeMap<>();
 
-  /** The nodes at either end of a link on which records queued at the last tick. */
+  /** The nodes at either end of a link that was congested at the last tick. */
   private List<Integer> queueing = List.of();
 
   private final CongestionAllowance congestionAllowance = new CongestionAllowance();
@@ -101,8 +114,9 @@ public final class LinkView {
   }
 
   /**
-   * True if records queue on links that no faulty minority explains: within every majority of the
-   * nodes, or at a node that {@link #saturatesOwnLink}.
+   * True if the cluster's own load congests the network. A faulty minority of the nodes would leave
+   * a majority without congestion between them. So the load is the cause if there is no such
+   * majority, or if a congested node {@link #saturatesOwnLink}.
    */
   private boolean isSaturated() {
     List<Integer> nodes = List.copyOf(entries.keySet());
@@ -112,9 +126,10 @@ public final class LinkView {
   }
 
   /**
-   * True if the node {@link #sendsMost}, and its probes wait in a queue on more links than a faulty
-   * minority has. A backlog alone proves nothing, because records also wait for the packets that a
-   * bad cable loses.
+   * True if the node's own traffic fills its network connection: it {@link #sendsMost}, several of
+   * its links are congested, and its probes wait in a queue on the way to more than half of the
+   * nodes, which a faulty minority cannot explain. A backlog alone proves nothing, because records
+   * also wait for the packets that a bad cable loses.
    */
   private boolean saturatesOwnLink(int nodeId) {
     long queues =
@@ -190,7 +205,10 @@ public final class LinkView {
     return last != null && now - last.at > Timeouts.REPORT_OVERDUE_TICKS;
   }
 
-  /** True if the node has voted for so long that a silent metadata port is the network's fault. */
+  /**
+   * True if the node has been a voting member of the metadata quorum for so long that it is the
+   * network's fault if its Raft port does not answer.
+   */
   public boolean isVoter(int nodeId) {
     Entry entry = entries.get(nodeId);
     return entry != null && entry.report.votes() && now - entry.votesSince >= VOTING_TICKS;
@@ -208,8 +226,9 @@ public final class LinkView {
   }
 
   /**
-   * True if the node has probably stopped since its last report. Nobody reaches it, yet it does not
-   * report that, as a running node behind a closed port does.
+   * True if the node has probably stopped since its last report. Nobody reaches it, and that report
+   * names no peer whose probes fail to arrive. A running node behind a blocked port would name
+   * them.
    */
   public boolean hasJustStopped(int nodeId) {
     Entry last = entries.get(nodeId);
@@ -265,7 +284,10 @@ public final class LinkView {
     return ownRoundTripMicros(a, b) + ownLosses(a, b) * MICROS_PER_LOSS;
   }
 
-  /** The same with more weight on losses, whose count varies, for a link that must prove itself. */
+  /**
+   * Like {@link #delayMicros}, but weighs losses half as much again. It is for a link whose node is
+   * to be trusted again: the count of losses varies, and a lucky moment must not clear a bad link.
+   */
   public long cautiousDelayMicros(int a, int b) {
     return ownRoundTripMicros(a, b) + ownLosses(a, b) * MICROS_PER_LOSS * 3 / 2;
   }
@@ -275,12 +297,14 @@ public final class LinkView {
     return ownLosses(a, b) * MICROS_PER_LOSS >= leastRoundTripMicros(a, b) + LOSSY_MICROS;
   }
 
+  /** Returns the part of the round trip that neither thread waits nor congestion explain. */
   private long ownRoundTripMicros(int a, int b) {
     long allowed =
         queueing.contains(a) || queueing.contains(b) ? congestionAllowance.allowedMicros() : 0;
     return Math.max(0, leastRoundTripMicros(a, b) - allowed);
   }
 
+  /** Returns the losses that congestion does not explain. */
   private long ownLosses(int a, int b) {
     return Math.max(0, losses(a, b) - congestionAllowance.allowedLosses());
   }
@@ -313,8 +337,11 @@ public final class LinkView {
 
   /**
    * Returns the delay within which a node reaches enough others to form a majority of these nodes
-   * with them, or {@link Long#MAX_VALUE} if too few of its links are measured. Other links are
-   * judged against it, so it errs on the long side, as {@link #delayMicros} errs on the short one.
+   * with them. Of five nodes, for example, that is the delay of its second fastest link. Returns
+   * {@link Long#MAX_VALUE} if too few of its links are measured.
+   *
+   * <p>A link counts as slow by comparison with this delay. To blame no link wrongly, this delay
+   * errs on the long side, as {@link #delayMicros} errs on the short one.
    */
   public long majorityDelayMicros(int nodeId, Collection<Integer> nodes) {
     return nodes.stream()
@@ -332,8 +359,9 @@ public final class LinkView {
   }
 
   /**
-   * True if the node sends far more than any other. The delay of its links is then probably its own
-   * queue, which would move with its leaders.
+   * True if the node sends far more than any other. The delay of its links is then probably caused
+   * by its own traffic. Moving its leaders would not help, because that traffic would move with
+   * them.
    */
   public boolean sendsMost(int nodeId) {
     long sent = sentBytesPerSecond(nodeId);

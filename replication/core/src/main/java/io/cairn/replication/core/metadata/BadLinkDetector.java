@@ -28,6 +28,11 @@ import org.jspecify.annotations.Nullable;
  * <p>A node is <i>at fault</i> once it has been <i>outside</i> one of these sets for a while. It is
  * cleared after a quiet period inside, which grows each time that its process relapses. A node is
  * not blamed for trouble that its own startup or a process pause explains. Not thread-safe.
+ *
+ * <p>Each set must include a majority of the <i>members</i> of the metadata quorum, and is empty if
+ * there is no such set. A node is <i>cut off</i> while a connected set exists without it. A
+ * <i>distant</i> node is one at another site, which is not blamed for slow links. A node is
+ * <i>alive</i> if the metadata does not count it as failed. Times are in ticks of 50 ms.
  */
 final class BadLinkDetector {
 
@@ -43,8 +48,8 @@ final class BadLinkDetector {
   private static final List<Integer> QUIET_TICKS = List.of(20, 200, 400, 800, 1_200);
 
   /**
-   * The quiet period is also as long as the fault was, up to this. A flapping link fails again by
-   * then.
+   * The quiet period also lasts at least as long as the node was outside, up to this limit. A
+   * flapping link is likely to fail again within that time.
    */
   private static final int LONG_FAULT_TICKS = 100;
 
@@ -58,12 +63,16 @@ final class BadLinkDetector {
   private static final int STARTING_TICKS = 200;
 
   /**
-   * The part of that time which remains once the process is ready. A node that is needed becomes
-   * ready at once, and the others may only then learn of it, connect, and report that.
+   * The most that remains of {@link #STARTING_TICKS} once the metadata marks the process as alive.
+   * It is not 0, because a node that a shard needs is marked at once, and the others may only then
+   * learn of it, connect, and report that.
    */
   private static final int CONNECTING_TICKS = 60;
 
-  /** A link that fails without a break for this much longer than any pause is really bad. */
+  /**
+   * A pause of a process excuses its links only until they have been bad, without a break, for this
+   * much longer than its longest recent pause.
+   */
   private static final int EXCUSED_TICKS = 100;
 
   private final LinkView view;
@@ -92,7 +101,9 @@ final class BadLinkDetector {
         probations.put(node.nodeId(), new Probation(node.process()));
       }
     }
-    // Ties are broken by facts that all nodes share, so that they agree and little has to move.
+    // Of two equally large sets, the one with the earlier node in this list wins: first the nodes
+    // with a good disk, then the controller, then those that are alive. All nodes share these
+    // facts, so they agree, and little has to move.
     List<Integer> running =
         metadata.nodes().values().stream()
             .filter(node -> view.isRunning(node.nodeId()))
@@ -103,8 +114,9 @@ final class BadLinkDetector {
             .map(NodeMetadata::nodeId)
             .toList();
     Set<Integer> quick = quickOf(running, metadata, quorum.members());
-    // Lossy links break now and then. While they are broken, their nodes must not outvote a fast
-    // node.
+    // Lossy links break now and then. While they are broken, the nodes behind them must not form
+    // the connected set and push a quick node out of it. So a node with a broken link to a quick
+    // node is no candidate.
     List<Integer> candidates = new ArrayList<>(running);
     quick.forEach(kept -> candidates.removeIf(other -> view.isBroken(kept, other)));
     connected = choose(candidates, metadata, quorum.members(), view::isBroken);
@@ -129,7 +141,8 @@ final class BadLinkDetector {
       probation.onStalled(view.stalledTicks(nodeId), view.pauseTicks(nodeId));
       probation.cutOffTicks = isCutOff(nodeId) ? probation.cutOffTicks + ticks : 0;
       if (isCutOff(nodeId) && !outvoted.contains(nodeId)) {
-        // The time in which the link only seemed slow counts only towards the longer limit.
+        // The short limit applies only once the link has been broken for that long. Time in which
+        // it only seemed slow counts towards the longer limit.
         int limitTicks = probation.cutOffTicks >= timeoutTicks ? timeoutTicks : slowTicks;
         probation.onOutside(Reason.BROKEN_LINK, ticks, limitTicks);
       } else if (isQuick || probation.isDistant) {
@@ -154,9 +167,13 @@ final class BadLinkDetector {
   }
 
   /**
-   * True if the node is merely far away, and a write that waited only for the quick nodes would not
-   * survive the loss of their zone. The whole cluster is looked at as well as each shard, because a
-   * node that stands aside gets no replicas.
+   * True if a slow node should count as distant although no setting says so. Its links must be
+   * merely long, not lossy, and the quick nodes must all be in one other zone, so that a write that
+   * waited only for them would not survive the loss of that zone.
+   *
+   * <p>It is enough if that holds for the quick in-sync replicas of one of the node's shards. The
+   * whole cluster is looked at too, because a node that is at fault gets no replicas, and so may
+   * have no shard.
    */
   private boolean isSecondZone(int nodeId, Set<Integer> quick, ClusterMetadata metadata) {
     if (quick.stream().anyMatch(other -> view.isLossy(nodeId, other))) {
@@ -203,6 +220,8 @@ final class BadLinkDetector {
     if (!anyMayBeSlow(nodes)) {
       return Set.of();
     }
+    // For each node, the delay within which it reaches a majority. The best of them is the
+    // yardstick for a slow link.
     Map<Integer, Long> delays = new TreeMap<>();
     nodes.forEach(node -> delays.put(node, view.majorityDelayMicros(node, nodes)));
     long best = delays.values().stream().min(Long::compare).orElse(Long.MAX_VALUE);
@@ -210,7 +229,8 @@ final class BadLinkDetector {
       return Set.of();
     }
     long limit = Math.max(SLOW_MICROS, TIMES_SLOWER * best);
-    // Of a slow link's two ends, the one whose other links are worse is more likely its cause.
+    // Of a slow link's two ends, the one whose other links are worse is more likely its cause. So a
+    // node loses ties if its delay exceeds the best by a fifth of the limit.
     List<Integer> preferred =
         nodes.stream()
             .sorted(
@@ -224,6 +244,11 @@ final class BadLinkDetector {
         (a, b) -> view.isBroken(a, b) || isTooSlow(a, b, limit, metadata));
   }
 
+  /**
+   * True if the link's delay reaches the limit. The test is stricter for a node that has to earn
+   * its way back: losses weigh more unless both ends are alive and free of a slow-link fault, and
+   * after such a fault the limit is lower too.
+   */
   private boolean isTooSlow(int a, int b, long limit, ClusterMetadata metadata) {
     if (isSlow(a) || isSlow(b)) {
       return view.cautiousDelayMicros(a, b) >= recoveryLimit(limit);
@@ -355,16 +380,30 @@ final class BadLinkDetector {
     /** The number of recent faults, which selects the entry of {@link #QUIET_TICKS}. */
     private int faults;
 
+    /** How long the node has been outside the connected or the quick set; 0 while it is inside. */
     private long outsideTicks;
+
+    /** How long it has been outside the connected set, without a break. */
     private long cutOffTicks;
+
+    /** How long it has been inside since it was last outside with a fault. */
     private long insideTicks;
 
-    /** The length of the longest recent fault, up to {@link #LONG_FAULT_TICKS}. */
+    /**
+     * The least length of its quiet period: the longest time that it was outside in a recent fault,
+     * up to {@link #LONG_FAULT_TICKS}.
+     */
     private long minQuietTicks;
 
+    /** How long it has been at fault. */
     private long faultTicks;
+
+    /** How long nobody has reached its client port. */
     private long closedTicks;
+
+    /** How long it has reported or answered without a break. */
     private long runningTicks;
+
     private boolean isDistant;
 
     /** The time since the process was last inside the set and without a fault. */
@@ -387,7 +426,14 @@ final class BadLinkDetector {
       startingTicks = Math.max(0, remaining - ticks);
     }
 
-    /** A paused process looks cut off, until it resumes and says since when it was paused. */
+    /**
+     * Excuses a process whose stall began before its trouble did, and takes back a fault that it
+     * got meanwhile. A paused process looks cut off, until it resumes and says since when it was
+     * paused.
+     *
+     * @param stalledTicks the time since its current or just ended stall began; 0 if there is none
+     * @param pauseTicks its longest recent pause
+     */
     void onStalled(long stalledTicks, long pauseTicks) {
       isExcused = stalledTicks > troubleTicks && outsideTicks < pauseTicks + EXCUSED_TICKS;
       if (isExcused && fault != null) {

@@ -21,19 +21,33 @@ import java.util.stream.Stream;
  * <p>Every node that may become the controller has a detector, and passes it the heartbeats and
  * hints (reports of a suspected failure) that it receives. Time is in ticks, and passes only while
  * this node is the controller. Not thread-safe.
+ *
+ * <p>A node's process <i>registers</i> in the metadata when it starts. The metadata marks it as
+ * <i>alive</i> once this detector proposes {@link NodeChange.Ready}, and no longer after {@link
+ * NodeChange.Failed}. Only a node that is alive may lead a shard or enter its in-sync replicas. A
+ * node that stands aside, because its links or its disk are bad, is also marked as failed if the
+ * shards can do without it. It is <i>cut off</i> if a broken link separates it from a majority.
  */
 public final class FailureDetector {
-  /** How long to wait for in-sync replicas that are down, in multiples of the failure timeout. */
-  private static final int PATIENCE_TIMEOUTS = 10;
+  /**
+   * How long an election waits for in-sync replicas that are down, in multiples of the failure
+   * timeout.
+   */
+  private static final int ELECTION_WAIT_TIMEOUTS = 10;
 
   /** How long other messages may replace heartbeats, in multiples of the failure timeout. */
   private static final int SIGN_TIMEOUTS = 5;
 
   private final int timeoutTicks;
   private final int hintTicks;
+
+  /** The time after which a proposal that has had no effect is repeated. */
   private final int proposeAgainTicks;
 
-  /** The factor for the timeouts: {@link ClusterMetadata#patience}. */
+  /**
+   * The factor, from 1 to 8, by which the timeouts grow when the nodes have many replicas. A
+   * failover keeps such nodes so busy that one falsely detected failure would cause the next.
+   */
   private int patience = 1;
 
   private final SortedMap<Integer, WatchedProcess> processes = new TreeMap<>();
@@ -254,7 +268,7 @@ public final class FailureDetector {
       return;
     }
     long since = leaderlessSince.computeIfAbsent(shard.shard(), number -> now);
-    boolean waited = now - since >= (long) PATIENCE_TIMEOUTS * timeoutTicks;
+    boolean waited = now - since >= (long) ELECTION_WAIT_TIMEOUTS * timeoutTicks;
     List<LogEnd> ends =
         processes.values().stream()
             .filter(process -> !process.isInDoubt())
@@ -316,13 +330,19 @@ public final class FailureDetector {
     private static final long NEVER = Long.MIN_VALUE;
 
     private NodeMetadata node;
+
+    /** The tick of its last heartbeat or sign of life, or at which its timeout was restarted. */
     private long heardAt;
 
-    /** The last heartbeat of another process of this node, which may wait for this one to fail. */
+    /**
+     * The tick of the last heartbeat from another process with the same node id. That process may
+     * be waiting for this one to count as failed, so that it can register.
+     */
     private long successorHeardAt = NEVER;
 
     /**
-     * Counts the ticks in which a message other than a heartbeat arrived. A heartbeat resets it.
+     * The number of ticks since the last heartbeat in which another message has stood in for one;
+     * see {@link FailureDetector#onSignOfLife}.
      */
     private int signsOfLife;
 
@@ -335,16 +355,24 @@ public final class FailureDetector {
     /** True if the last heartbeat reported the process as ready. */
     private boolean ready;
 
+    /** True once the process has announced its shutdown. */
     private boolean leaving;
+
     private boolean diskFull;
 
-    /** True if it stands aside, and the others can do without it. */
+    /**
+     * True if it is to be marked as failed although it runs, because it stands aside and the shards
+     * can do without it.
+     */
     private boolean mustLeave;
 
+    /** The tick of the last proposal to mark it as failed or ready. */
     private long proposedAt = NEVER;
+
+    /** The log ends as the last heartbeat had them, kept to notice when they change. */
     private List<LogEnd> reported = List.of();
 
-    /** By shard. */
+    /** The same log ends, by shard. */
     private final Map<Integer, LogEnd> ends = new TreeMap<>();
 
     /** The version of the metadata that the process had when it reported {@link #ends}. */
@@ -381,12 +409,20 @@ public final class FailureDetector {
       }
     }
 
+    /**
+     * True if another process of this node was heard since the tick, or if this one was and its
+     * reports about its links are not overdue.
+     */
     boolean isNodeHeardSince(long tick) {
       return successorHeardAt >= tick
           || (heardAt >= tick && !standAside.view().isOverdue(node.nodeId()));
     }
 
-    /** True if an election may rely on this reported log end. */
+    /**
+     * True if an election may rely on this reported log end. The end of a replica outside the ISR
+     * does not count. Nor does a restarted replica's report that is too old, because it could make
+     * a complete log look short.
+     */
     boolean counts(LogEnd end) {
       return reportedEnds.counts(end, endsVersion);
     }
@@ -416,6 +452,10 @@ public final class FailureDetector {
           || (!reporters.isEmpty() && (now - hintedAt >= hintTicks || allOthersGaveAHint()));
     }
 
+    /**
+     * True if at least two nodes have reported this process, and every other node that is alive is
+     * among them. Nodes that are in doubt themselves are ignored.
+     */
     private boolean allOthersGaveAHint() {
       int others = 0;
       for (WatchedProcess other : processes.values()) {
@@ -435,6 +475,7 @@ public final class FailureDetector {
       return !reporters.isEmpty() || hasFailed();
     }
 
+    /** True if the metadata still marks the node as alive, but should not. */
     boolean mustBeFailed() {
       return node.alive() && (hasFailed() || mustLeave);
     }
@@ -463,6 +504,7 @@ public final class FailureDetector {
       return ends.getOrDefault(shard, new LogEnd(shard, node.nodeId(), -1, -1));
     }
 
+    /** True if the metadata does not mark the node as alive, but may now. */
     boolean mayBeReady() {
       return !node.alive() && ready && !isInDoubt() && !standAside.mustStayAway(node.nodeId());
     }

@@ -12,7 +12,15 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** A change of the in-sync replicas of a shard (its ISR), or of its leader. */
+/**
+ * A change of the in-sync replicas of a shard (its ISR), or of its leader.
+ *
+ * <p>Each change is proposed to the metadata quorum, and checked when it is applied. The
+ * <i>agreed</i> ISR is the one in the metadata. A <i>learner</i> is a node that is copying the
+ * shard in order to become a replica. An <i>incarnation</i> identifies one start of a node's
+ * process. A member of the ISR is <i>checked</i> if a leader has seen its log since it last
+ * restarted. An unchecked member may run on an old copy of its disk, and so lack committed records.
+ */
 public sealed interface IsrChange extends ShardChange {
 
   /**
@@ -21,16 +29,18 @@ public sealed interface IsrChange extends ShardChange {
    *
    * <p>No other change adds a replica to the ISR within an epoch: {@link
    * ReplicaChange.RemoveReplica} only takes one out, and {@link ForceLeader} begins another epoch.
-   * So the members that a leader counts always include those of the agreed ISR.
+   * A leader commits a record only when the members of the ISR that it knows, and of its own open
+   * proposals, have that record. So those members always include the agreed ISR, from which the
+   * next leader comes.
    *
    * <p>A learner that enters the ISR becomes a replica, and the replica that it replaces is
    * removed. The change is refused if the replaced replica is in sync, and too few in-sync replicas
    * for a STRONG write would remain. Any removal needs a {@linkplain ShardElection#mayShrink
    * checked member that remains}.
    *
-   * <p>Setting the same ISR again counts as a change. After it no earlier proposal can be accepted,
-   * so the leader need not count their members any longer. It also records that the leader has seen
-   * the logs of members that have restarted.
+   * <p>Setting the same ISR again counts as a change. It raises the version, so no earlier proposal
+   * can be accepted any more, and the leader need no longer wait for their members. It also records
+   * that the leader has seen the logs of members that have restarted.
    *
    * @param isr the processes that are in sync. {@link #NOT_SEEN} is the incarnation of a member
    *     whose log the leader has not seen yet.
@@ -53,9 +63,9 @@ public sealed interface IsrChange extends ShardChange {
     }
 
     /**
-     * Returns this proposal with some of the members that it would remove, or null if nothing
-     * remains to be changed. This is safe: the leader counts the agreed members until it sees a
-     * newer version.
+     * Returns this proposal amended to keep those members that it would remove and that {@code
+     * stays} accepts. Returns null if the ISR would then be unchanged. The leader need not learn of
+     * the amendment, because it keeps waiting for all agreed members until it sees a newer version.
      */
     @Nullable AlterIsr keepingOrNull(ShardMetadata agreed, Predicate<IsrMember> stays) {
       if (agreed.version() != expectedVersion) {
@@ -95,6 +105,7 @@ public sealed interface IsrChange extends ShardChange {
       }
       ShardMetadata after = after(before, old);
       int needed = before.minInsyncReplicas(after.replicas().size());
+      // The result is smaller than the proposal only if a learner displaces an in-sync replica.
       if (after.isr().size() < Math.min(isr.size(), needed)) {
         return refused(
             Refusal.TOO_FEW_IN_SYNC,
@@ -104,7 +115,8 @@ public sealed interface IsrChange extends ShardChange {
                 + needed
                 + " others are in sync");
       }
-      // A member that is named with its present process has just been seen by the leader.
+      // The leader names a member's current incarnation only after it has seen its log. Such a
+      // member is as good as checked, although the metadata does not say so yet.
       boolean isSeen =
           isr.stream()
               .anyMatch(named -> before.isRegistered(named) && before.isElectable(named.member()));
@@ -113,7 +125,10 @@ public sealed interface IsrChange extends ShardChange {
           : ShardElection.noCheckedRemains(shard);
     }
 
-    /** Returns the shard with this change applied. The change must have been checked. */
+    /**
+     * Returns the shard with this change applied, which {@link #refusalOrNull} must have accepted.
+     * If the proposal names the current process of every member, all of them become checked.
+     */
     ShardMetadata shardAfter(ClusterMetadata before, ShardMetadata old) {
       ShardMetadata after = after(before, old);
       boolean allSeen = isr.stream().allMatch(before::isRegistered);
@@ -137,6 +152,7 @@ public sealed interface IsrChange extends ShardChange {
       return node.alive() ? null : notAlive(candidate.nodeId());
     }
 
+    /** Returns the shard with the proposed ISR, completing a move if that admits the learner. */
     private ShardMetadata after(ClusterMetadata before, ShardMetadata old) {
       List<IsrMember> members = new ArrayList<>(isr.stream().map(ProcessId::member).toList());
       PendingMembership pending = old.pending();

@@ -16,6 +16,11 @@ import org.jspecify.annotations.Nullable;
  * may be unable to decide. {@link BadLinkDetector} judges the links, and {@link SlowDiskDetector}
  * the disks. Standing aside is a matter of availability only: every choice is safe. Not
  * thread-safe.
+ *
+ * <p>A node is <i>alive</i> while the metadata does not count it as failed, and <i>ISR</i> stands
+ * for a shard's in-sync replicas. The link detector looks for the largest set of nodes with good
+ * links between them. A node is <i>outside</i> as soon as that set lacks it, and stands aside only
+ * if it stays outside for a while. Times are in ticks of 50 ms.
  */
 public final class StandAsidePolicy {
 
@@ -34,8 +39,8 @@ public final class StandAsidePolicy {
   public record Quorum(int controller, List<Integer> members) {}
 
   /**
-   * For this many failure timeouts after a failure, a replica outside the ISR is expected to step
-   * in.
+   * For this many failure timeouts after an in-sync replica's links have gone bad, a spare replica
+   * (one outside the ISR) is expected to catch up and take its place.
    */
   private static final int STEP_IN_TIMEOUTS = 7;
 
@@ -45,7 +50,10 @@ public final class StandAsidePolicy {
   private final BadLinkDetector links = new BadLinkDetector(view, disks);
   private ClusterMetadata metadata = ClusterMetadata.empty();
 
-  /** The factor for the timeout: {@link ClusterMetadata#patience}. */
+  /**
+   * The factor, from 1 to 8, by which the timeout grows when the nodes have many replicas, and a
+   * failover keeps them busy for longer.
+   */
   private int patience = 1;
 
   private Quorum quorum = new Quorum(NodeMetadata.NONE, List.of());
@@ -99,8 +107,9 @@ public final class StandAsidePolicy {
   }
 
   /**
-   * True if the node runs, so that operators should hear why it stands aside. One that answers
-   * after a silence first gets the time to report that it was only paused.
+   * True if the node runs, so that operators should hear why it stands aside. A node that answers
+   * probes but has no recent report must do so for two timeouts first. That gives it the time to
+   * report that it was only paused, which excuses its links.
    */
   public boolean isKnownToRun(int nodeId) {
     boolean hasJustReported = view.hasReport(nodeId) && !view.isOverdue(nodeId);
@@ -114,16 +123,18 @@ public final class StandAsidePolicy {
 
   /**
    * True if the node should not lead, because nobody reaches its client port. It does not stand
-   * aside: it replicates as well as any node, and its address may open only once it is in sync.
+   * aside: it replicates as well as any node, and traffic may be routed to its address only once it
+   * is in sync.
    */
   public boolean isClosedToClients(int nodeId) {
     return links.closedTicks(nodeId) >= timeoutTicks();
   }
 
   /**
-   * True if the node should leave the controller's role to another. A controller that still reaches
-   * the others first moves its shards: an election would delay those changes, and fail because of
-   * them.
+   * True if the node should leave the controller's role to another. With a bad disk, or when cut
+   * off, it does so at once. A controller that still reaches the others keeps the role for two or
+   * three timeouts, in which it moves the leaders of its shards away. A Raft election at the same
+   * time would delay those changes, and fail because of them.
    */
   public boolean yieldsControl(int nodeId) {
     return disks.isAtFault(nodeId)
@@ -143,11 +154,14 @@ public final class StandAsidePolicy {
   }
 
   /**
-   * Returns the member that should stand for election because the controller is cut off, which the
-   * controller itself may never notice. Otherwise returns {@link NodeMetadata#NONE}. The members
-   * take turns, because one that the controller does not reach has a stale log and cannot win. For
-   * the same reason, one that has stood aside until now comes last. A node that hears no majority
-   * names nobody, since it may be the one that is cut off.
+   * Returns the member of the metadata quorum that should stand for election because the controller
+   * is cut off, which the controller itself may never notice. Otherwise returns {@link
+   * NodeMetadata#NONE}.
+   *
+   * <p>The members take turns, one for each timeout, because a member that the controller has not
+   * reached has a stale Raft log and cannot win. For the same reason, a member that has stood aside
+   * until now comes last. A node that hears no majority names nobody, since it may be the one that
+   * is cut off.
    */
   int successorOrNone(int controller) {
     long heard = quorum.members.stream().filter(view::hasReport).count();
@@ -165,10 +179,11 @@ public final class StandAsidePolicy {
   }
 
   /**
-   * Amends the proposal of a leader on this node, so that its own view of the network never takes
-   * the in-sync replicas below a majority. The leader may be the one that is cut off, and would
-   * then leave nobody to replace it. So one that reaches no majority drops no follower at all. If
-   * all followers are behind slow links, writes wait for them.
+   * Amends a local leader's proposal to shrink its ISR, so that the leader's own view of the
+   * network never takes the ISR below a majority of the replicas. A leader that is cut off sees all
+   * its followers lag, and if it dropped them, no replica would be left to replace it. So a leader
+   * that reaches no majority drops no follower whose lag the network may explain. If all followers
+   * are behind slow links, writes wait for them.
    *
    * @return null if nothing remains to be changed
    */
@@ -190,10 +205,13 @@ public final class StandAsidePolicy {
   }
 
   /**
-   * True if the leader may take the member out of the ISR.
+   * True if the leader may take the member out of the ISR. It always may if the member has lost its
+   * disk, or lags although its link is good. Otherwise the leader must be connected to a majority,
+   * and the nodes' shared reports must blame the member. A member that is still alive is dropped
+   * only if it stands aside and enough others remain.
    *
    * @param allowsWrites true if the proposed ISR has at least {@link ClusterMetadata#smallestIsr}
-   *     members
+   *     members: as many as a STRONG write needs, or a majority if that is less
    * @param hasSpare true if it has fewer, and the leader reaches a replica outside the ISR
    */
   private boolean mayDrop(int leader, IsrMember member, boolean allowsWrites, boolean hasSpare) {
@@ -206,7 +224,7 @@ public final class StandAsidePolicy {
     if (hasSpare
         && links.isOutside(nodeId)
         && links.outsideTicks(nodeId) < (long) STEP_IN_TIMEOUTS * timeoutTicks()) {
-      return false; // writes wait for the spare replica, instead of failing with BELOW_LEVEL
+      return false; // writes wait for the spare, instead of failing for too few replicas
     }
     return links.isConnected(leader)
         && reachesMajority(leader)
@@ -248,6 +266,10 @@ public final class StandAsidePolicy {
         && metadata.shards().values().stream().noneMatch(shard -> needs(shard, nodeId));
   }
 
+  /**
+   * True if the shard has no leader and the node could be elected, or if it would have too few live
+   * replicas for a STRONG write without the node.
+   */
   private boolean needs(ShardMetadata shard, int nodeId) {
     long others =
         metadata.nodes().values().stream()

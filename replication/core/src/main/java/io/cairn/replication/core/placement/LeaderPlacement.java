@@ -26,6 +26,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * The part of {@link Placement} that moves leaders, and splits or moves hot shards so that more
  * nodes can lead them. The methods append their results to {@code changes} and {@code obstacles}.
+ * An obstacle is a sentence that tells operators why something cannot be done.
+ *
+ * <p>A shard's <i>load</i> is its operations per second, plus a surcharge for the time that its
+ * gets wait for the disk. A shard is <i>quiet</i> if that is at most {@link #MIN_LOAD}, and
+ * <i>restless</i> if its leader must not be moved for balance yet, for example because it has just
+ * changed. A node is <i>busy</i> if it has too little CPU or disk time left to relieve another. It
+ * is <i>full</i> if it should lead nothing: its disk is full, it stands aside because of bad links
+ * or a slow disk, or its client port is unreachable.
  */
 record LeaderPlacement(
     ClusterMetadata metadata,
@@ -51,17 +59,17 @@ record LeaderPlacement(
   private static final long MIN_LOAD = 1_000;
 
   /**
-   * A difference of up to a node's measured load divided by this number may be noise. A move must
-   * exceed that <i>margin</i>, or the fluctuations of busy shards would send a quieter shard back
-   * and forth.
-   *
-   * <p>A move that also evens out the number of leaders needs no margin, because the reverse move
-   * needs one. That is enough only if the shard has at least half the load of the busiest shard on
-   * either node, or is quiet: moving a quiet shard back needs both margins.
+   * A measured load may be off by itself divided by this number. The noise of the shards on the two
+   * nodes of a move gives a <i>margin</i>, which the difference between their loads must exceed in
+   * addition. Otherwise the fluctuations of busy shards would send a quieter shard back and forth.
+   * {@code Tally.margins} has the exceptions.
    */
   private static final int NOISE_DIVISOR = 8;
 
-  /** A shard is split only for a node that leads less than this share of its leader's load. */
+  /**
+   * A shard is split or copied only for the sake of a <i>reliever</i>, a node that could take over
+   * some of its load. That node must lead less than this share of the load of the shard's leader.
+   */
   private static final double RELIEVER_SHARE = 0.75;
 
   /**
@@ -102,6 +110,10 @@ record LeaderPlacement(
         .filter(nodeId -> nodeId != shard.leader() && facts.runs(nodeId, shard));
   }
 
+  /**
+   * Spreads the leaders over the nodes, gathers them on one node, or leaves them, as {@link
+   * LeaderColocation} has decided.
+   */
   void place() {
     switch (facts.aim()) {
       case SPREAD -> spread();
@@ -162,7 +174,7 @@ record LeaderPlacement(
   private final class Tally {
     final Map<Integer, Long> led = ledLoad();
 
-    /** The sum of the margins of the node's shards; see {@link #NOISE_DIVISOR}. */
+    /** The sum of the noise in the loads of the node's shards; see {@link #NOISE_DIVISOR}. */
     private final Map<Integer, Long> noise = new TreeMap<>();
 
     private final Map<Integer, Integer> counts = new TreeMap<>();
@@ -189,8 +201,9 @@ record LeaderPlacement(
     }
 
     /**
-     * Returns the margin for measurement noise. The errors of many shards cancel out, but those of
-     * the two busiest shards may add up.
+     * Returns the margin for measurement noise in a move between two nodes: the noise of all the
+     * leader's shards, or that of the busiest shard of each node together, whichever is more. The
+     * errors of many shards cancel out, but those of the two busiest shards may add up.
      */
     private long margin(int leader, int target) {
       long two =
@@ -205,7 +218,16 @@ record LeaderPlacement(
     }
 
     /**
-     * Returns how many noise margins the move must exceed, from 0 to 2: see {@link #NOISE_DIVISOR}.
+     * Returns how many noise margins the move must exceed, from 0 to 2.
+     *
+     * <p>A move normally needs one. It needs none if it also evens out the number of leaders,
+     * because its source leads at least two shards more than its target. Noise cannot undo such a
+     * move, since the reverse move does need a margin. But that one margin protects only a shard
+     * with at least half the load of the busiest shard on either node, so a smaller shard gets no
+     * exemption.
+     *
+     * <p>A quiet shard does get it, because moving a quiet shard to a node that leads at least as
+     * many shards needs two margins.
      */
     private int margins(ShardMetadata shard, int target) {
       int surplus = counts.getOrDefault(shard.leader(), 0) - counts.getOrDefault(target, 0);
@@ -246,8 +268,12 @@ record LeaderPlacement(
 
   /**
    * Returns the node, among the shard's in-sync replicas, with the least load from the shards it
-   * leads. A shard that is not quiet prefers machines with CPU time to spare. Null if no node has
-   * so much less load than the leader's.
+   * leads. A shard that is not quiet prefers machines with CPU time to spare. Null if no node's
+   * load is far enough below the leader's.
+   *
+   * @param leastDifference by node id, the amount by which the leader's load must exceed that
+   *     node's
+   * @param led by node id, the total load of the shards that it leads
    */
   private @Nullable Integer relieverOrNull(
       ShardMetadata shard, IntToDoubleFunction leastDifference, Map<Integer, Long> led) {
@@ -267,9 +293,9 @@ record LeaderPlacement(
   }
 
   /**
-   * Plans a split on a busy node that another node could relieve, but whose shards are all too
-   * large to move there. It halves the node's smallest shard, which is the quickest way to a part
-   * that fits. Divides one shard at a time, because one division may be enough.
+   * Plans a split on a busy node that another node could relieve, but whose shards all have too
+   * much load to move there. It halves the node's shard with the least load, which is the quickest
+   * way to a part that fits. Divides one shard at a time, because one division may be enough.
    */
   void divide() {
     if (metadata.shards().size() >= SplitChange.MAX_SHARDS) {
@@ -279,6 +305,8 @@ record LeaderPlacement(
     List<ShardMetadata> quietestFirst = new ArrayList<>(metadata.shards().values());
     quietestFirst.sort(Comparator.comparingLong(this::load));
     for (ShardMetadata shard : quietestFirst) {
+      // The key that divides the shard's requests in half. It is empty if there is no such key, and
+      // null unless the shard keeps its leader busy and the leader has looked for it.
       Key middle = facts.usage(shard).middle();
       if (middle == null || shard.pending() != null || !needsDivision(shard, tally)) {
         continue;
@@ -298,6 +326,7 @@ record LeaderPlacement(
     }
   }
 
+  /** True if a node that is not busy could relieve the leader, but not by a whole shard. */
   private boolean needsDivision(ShardMetadata shard, Tally tally) {
     double difference = (1 - RELIEVER_SHARE) * tally.led.getOrDefault(shard.leader(), 0L);
     Integer target = relieverOrNull(shard, nodeId -> difference, tally.led);
@@ -310,9 +339,9 @@ record LeaderPlacement(
 
   /**
    * Returns a move that gives a much-read shard a replica on a node with time to spare, or null. It
-   * is the last resort, for when all such shards of the busiest leaders have replicas on busy nodes
-   * only. It takes the busiest shard, whose parts can then be led by either side, so that one copy
-   * is enough.
+   * is the last resort, for when the most loaded leaders cannot hand over any much-read shard,
+   * because all replicas of those shards are on busy nodes. It takes the busiest shard: after a
+   * split, its parts can be led by the old nodes or by the new one, so one copy is enough.
    */
   @Nullable AddReplica recruitOrNull(ReplicaLayout layout, double maxFill) {
     Map<Integer, Long> led = ledLoad();
@@ -346,8 +375,9 @@ record LeaderPlacement(
   }
 
   /**
-   * True if reads from disk, spread over many keys, keep the shard's leader busy. Writes do not
-   * count, and neither does one hot key: they would keep any other node as busy.
+   * True if reads from disk, spread over many keys, keep the shard's leader busy: the waits for the
+   * disk make up more than half of the shard's load. Writes do not count, and neither does one hot
+   * key: they would keep any other node as busy.
    */
   private boolean keepsDiskBusy(ShardMetadata shard) {
     Placement.ShardUsage usage = facts.usage(shard);

@@ -16,12 +16,25 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Each node's data, disk, zone and moves, as {@link Placement} sees them while making one plan. */
+/**
+ * Each node's data, disk, zone and moves, as {@link Placement} sees them while making one plan.
+ *
+ * <p>A <i>move</i> copies a shard to a node that is added to its replicas, and usually removes
+ * another replica once the copy is in sync. The layout counts the moves that the metadata shows as
+ * pending, and those that the plan has chosen so far ({@link #begin}), so that each choice takes
+ * the earlier ones into account.
+ *
+ * <p>A disk is measured in two ways. Its {@link #share} counts only the shards, as if all moves had
+ * finished, and is used to balance the data. Its {@link #fill} is the usage that the node has
+ * reported, and decides whether another replica fits.
+ */
 final class ReplicaLayout {
   /** The minimum size assumed for a shard, in bytes, so that small shards are spread evenly. */
   private static final long MIN_WEIGHT = 64L << 20;
 
   private final ClusterMetadata metadata;
+
+  /** What the nodes have reported, such as the sizes of their disks and shards. */
   private final Facts facts;
 
   /** Nodes that get a replica now. */
@@ -33,7 +46,10 @@ final class ReplicaLayout {
   /** Nodes that will lose a replica once its replacement is in sync. */
   private final Set<Integer> giving = new TreeSet<>();
 
-  /** The bytes that each node holds or is receiving; see {@link #MIN_WEIGHT}. */
+  /**
+   * By node id, the sum of the {@link #weight}s of the shards that the node will hold after all
+   * moves.
+   */
   private final Map<Integer, Long> weights = new TreeMap<>();
 
   ReplicaLayout(ClusterMetadata metadata, Facts facts) {
@@ -51,7 +67,12 @@ final class ReplicaLayout {
     }
   }
 
-  /** Counts a move as under way. */
+  /**
+   * Counts a move as under way.
+   *
+   * @param adding the node that gets the new replica
+   * @param removing the node whose replica it replaces, or {@link NodeMetadata#NONE}
+   */
   void begin(ShardMetadata shard, int adding, int removing) {
     receiving.add(adding);
     if (metadata.isAlive(adding)) {
@@ -85,6 +106,8 @@ final class ReplicaLayout {
    * the most zones, then the node whose disk the shards would fill least. Returns null while all
    * nodes that give the most zones are receiving other replicas.
    *
+   * @param removing the node whose replica is replaced, or {@link NodeMetadata#NONE}
+   * @param maxFill the fraction of a node's disk that may be in use with the new replica
    * @param reasons receives the reason for each node that cannot take the replica. It stays empty
    *     if some node can take it, now or later.
    */
@@ -164,6 +187,7 @@ final class ReplicaLayout {
         : 1 - (double) disk.freeBytes() / disk.totalBytes();
   }
 
+  /** True if another replica of the shard is in this node's zone. */
   boolean sharesZone(ShardMetadata shard, int nodeId) {
     String zone = node(nodeId).place().zone();
     return !zone.isEmpty()
@@ -174,6 +198,9 @@ final class ReplicaLayout {
   /**
    * Returns the number of zones that a shard would span after a move. A node without a zone counts
    * as a zone of its own.
+   *
+   * @param without the node that loses its replica, or {@link NodeMetadata#NONE}
+   * @param with the node that gets a replica, or {@link NodeMetadata#NONE}
    */
   int zones(ShardMetadata shard, int without, int with) {
     Set<String> zones = new TreeSet<>();
@@ -192,7 +219,10 @@ final class ReplicaLayout {
     return zones(shard, from, to) >= zones(shard, NodeMetadata.NONE, NodeMetadata.NONE);
   }
 
-  /** True if a replica on this node would undo one of the shard's moves. */
+  /**
+   * True if the shard was moved away from this node earlier. Placement does not move it back, or
+   * moves that balance data and moves that balance load would undo each other for ever.
+   */
   boolean hasLeft(ShardMetadata shard, int nodeId) {
     return facts.left().getOrDefault(shard.shard(), Set.of()).contains(nodeId);
   }

@@ -12,15 +12,21 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which shard a node proposes to split for its size. A pure function.
+ * Decides which shard a node proposes to split because the shard is too large. A pure function.
  *
- * <p>A shard that could move elsewhere is split by its leader, at {@link Disk#splitBytes}. But
- * while all nodes hold it, more shards add no capacity, and slow down writes. It may then grow to
- * half of the free space, so that a copy still fits beside it. Each in-sync replica watches its own
- * disk for that, so the fullest disk decides, and no node needs to know the others'.
+ * <p>The size at which a shard is <i>due</i> for a split depends on whether its parts could move:
  *
- * <p>Only live data makes a shard due for a split. The overwritten values that a store keeps
- * between its compactions count as free space.
+ * <ul>
+ *   <li>If the cluster has more nodes than the shard has replicas, or an operator has set a size,
+ *       the shard's leader proposes the split at about {@link Disk#splitBytes}.
+ *   <li>Otherwise every node holds the shard, so more shards would add no capacity, and would slow
+ *       down writes. The shard {@linkplain #mayGrow may then grow} to half of the free space, so
+ *       that a copy of it still fits on the disk. Each in-sync replica checks that on its own disk.
+ *       So the fullest disk decides, and no node needs to know the disks of the others.
+ * </ul>
+ *
+ * <p>Only live data makes a shard due. The overwritten values that a store keeps between its
+ * compactions (its <i>garbage</i>) count as free space when that limit is computed.
  */
 public final class SplitPlanner {
   /** The largest size to which a shard that all nodes hold may grow. */
@@ -37,7 +43,10 @@ public final class SplitPlanner {
   /** The setting {@code split-size} in bytes; 0 if it is not set. */
   private final long setBytes;
 
-  /** The nodes that run and stay. A dead node and its replacement count as one. */
+  /**
+   * The number of nodes that are alive and not being drained. So a dead node and its replacement
+   * count as one.
+   */
   private final long nodes;
 
   /**
@@ -57,12 +66,15 @@ public final class SplitPlanner {
   }
 
   /**
-   * Returns the largest shard that is due, or null. Shards are split one at a time.
+   * Returns the largest shard that is due and has room for its split, or null. Returns null while a
+   * split is planned for any shard that this node is responsible for, so shards are split one at a
+   * time.
    *
    * @param bytes the size of a shard in this node's store
-   * @param owedBytes the space that the parts of earlier splits have yet to take for their own
-   *     files. It delays the series of splits for a new node. A shard that {@link #mayGrow} does
-   *     not wait, because it could grow too large for a split meanwhile.
+   * @param owedBytes the space that earlier splits will still take, because their parts have yet to
+   *     rewrite the files that they share. A new node makes all large shards due at once, and each
+   *     of those splits must leave this room for the earlier ones. A shard that {@link #mayGrow}
+   *     ignores it, because it could grow too large for a split while it waits.
    */
   public @Nullable ShardMetadata nextOrNull(ToLongFunction<ShardMetadata> bytes, long owedBytes) {
     List<ShardMetadata> watched =
@@ -79,11 +91,13 @@ public final class SplitPlanner {
   }
 
   /**
-   * Names the largest shard that is due but has no room for its split, or returns null. That is no
-   * problem while it {@link #mayGrow}, because its parts could move nowhere, nor while a copy takes
-   * space for a while.
+   * Returns a warning for the operator about the largest shard that this node leads, and that is
+   * due but has no room for its split; null if there is none. There is no warning about a shard
+   * that {@link #mayGrow}, because its parts could move nowhere anyway. Nor is there one while the
+   * shard {@link #isCopied}, because that takes space only for a while.
    *
-   * @param owedBytes as for {@link #nextOrNull}. As much may come free when those parts are done.
+   * @param owedBytes as for {@link #nextOrNull}. Here it counts as free, because as much space may
+   *     come free when the parts of the earlier splits have rewritten their files.
    */
   public @Nullable String problemOrNull(ToLongFunction<ShardMetadata> bytes, long owedBytes) {
     return metadata.shards().values().stream()
@@ -118,8 +132,11 @@ public final class SplitPlanner {
   }
 
   /**
-   * The limit varies by up to 25 % between shards, so that shards of the same age are not all split
-   * at once. The first shard may grow the most, because its split costs clients the most.
+   * Returns the size of live data above which the shard is due. The limit depends on the shard's
+   * number, so that shards of the same age are not all split at once. It lies between 75 % and 125
+   * % of {@link Disk#splitBytes}. A shard that {@link #mayGrow} may instead reach between 75 % and
+   * 100 % of its larger limit. Shard 0 gets the full 100 %, because the split of the first shard
+   * costs clients the most.
    */
   private long limitBytes(ShardMetadata shard) {
     int step = shard.shard() % 5;
@@ -133,8 +150,9 @@ public final class SplitPlanner {
   }
 
   /**
-   * True if a replica is catching up. Its source then keeps old files and logs, which say nothing
-   * about the free space in the long run. And a split would make the copy start over.
+   * True if a running node holds or is receiving the shard, but is not in sync. The replica from
+   * which it catches up then keeps old files and logs, so the free space is lower than it will be
+   * in the long run. And a split would make the copy start over.
    */
   private boolean isCopied(ShardMetadata shard) {
     return metadata.nodes().values().stream()
@@ -147,8 +165,9 @@ public final class SplitPlanner {
    * Returns the free space that a split lacks; 0 or less if it has room.
    *
    * <p>Both parts share the old files until they have rewritten them. That takes half of the
-   * shard's size, and the room for their running compactions. It must not fill the last twentieth
-   * of the disk, unless the shard is tiny.
+   * shard's size, plus room for one running compaction in each part. The split must also leave a
+   * twentieth of the disk free. But it never needs more than twice the shard's size, so a tiny
+   * shard can be split on a nearly full disk.
    */
   private long lackingBytes(long bytes, long owedBytes) {
     long rewrittenBytes = bytes / 2 + Math.min(bytes, 2 * COMPACTION_BYTES);

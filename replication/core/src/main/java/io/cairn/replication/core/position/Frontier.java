@@ -10,8 +10,14 @@ import java.util.function.BinaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A position in the history of the keys: a {@link Bound} for each range. Keys outside its ranges
- * were not seen at all. It names keys and not shards, so no split or merge outdates it. Immutable.
+ * How far somebody, such as a client, has seen the changes of the keys. It maps key ranges to
+ * {@link Bound}s. A bound is an offset in a shard's log, together with that shard and an epoch, and
+ * says that every change of those keys below the offset has been seen. Keys outside the ranges were
+ * not seen at all. Immutable.
+ *
+ * <p>For example, a client that has read from two shards may have seen the keys from "a" to "m" up
+ * to offset 70, and those from "m" to "z" up to offset 12. The frontier is organised by keys and
+ * not by shards, so it stays valid when shards are split or merged.
  */
 public final class Frontier {
 
@@ -143,6 +149,7 @@ public final class Frontier {
     return of(all);
   }
 
+  /** Returns the keys that have no bound. */
   private KeySelection gaps() {
     return KeySelection.ALL.without(keys());
   }

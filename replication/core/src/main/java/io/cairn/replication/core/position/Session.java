@@ -8,31 +8,48 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Tracks how far one client has seen each key range, as a {@link Frontier} that every answer
- * advances. A session read sends this position, so that it sees no older data. A write id carries
- * an offset from it, from which the leader can tell whether its retry window would cover an earlier
- * attempt. Thread-safe.
+ * Tracks how far one client has seen each key range. Every answer from a node carries an offset in
+ * a shard's log, and advances the session. Thread-safe. The session serves two purposes:
  *
- * <p>Most answers name only a shard, an epoch and an offset. A shard's keys change only with its
- * epoch. So if the client's shard map has the shard in that epoch, the offset holds for all its
- * keys in the map, and recording it allocates nothing. Otherwise it holds only for the keys that
- * were asked for. A <i>description</i> is a node's list of the shards, with their high watermarks.
+ * <ul>
+ *   <li>A session read sends the position {@link #seen}, so that no replica answers it with older
+ *       data than the client has seen.
+ *   <li>A write sends the {@link #writeOffset}, a high watermark from before its first attempt.
+ *       Every attempt that reached the log lies at or after that offset, so the leader can tell
+ *       whether it still remembers enough write ids to recognise a retry.
+ * </ul>
+ *
+ * <p>Most answers name only a shard, an epoch and an offset, but no keys. A shard's keys change
+ * only with its epoch. So if the client's shard map has the shard in that epoch, the offset holds
+ * for all its keys in the map, and recording it allocates nothing. Otherwise it holds only for the
+ * keys that were asked for.
+ *
+ * <p>A <i>description</i> is a node's list of the shards, with their high watermarks. It shows the
+ * client no data, so it advances only the offsets for writes.
  */
 public final class Session {
 
-  /** The shards of the client's map: keys, epoch, and the high watermark in their description. */
+  /**
+   * The client's shard map. Each span is one shard: its keys, its epoch, and the high watermark in
+   * its description. The two arrays below have one element for each span.
+   */
   private Frontier layout = Frontier.EMPTY;
 
-  /** For each span of the layout, the largest offset in its answers; 0 for none. */
+  /** For each shard of the layout, the largest offset in its answers; 0 for none. */
   private long[] answered = new long[0];
 
-  /** For each span of the layout, the offset for write ids. Descriptions raise it too. */
+  /**
+   * For each shard of the layout, the {@link #writeOffset}. Both answers and descriptions raise it.
+   */
   private long[] forWrites = new long[0];
 
-  /** The answers that do not match the client's shard map, one span for each shard and epoch. */
+  /**
+   * The answers whose shard, epoch or keys differ from the layout, for example after a failover or
+   * a split that the client's map does not show yet. One span for each shard and epoch.
+   */
   private final List<Span> strays = new ArrayList<>();
 
-  /** The answers from before this layout. */
+  /** All that the client had seen when it got the current layout. */
   private Frontier earlier = Frontier.EMPTY;
 
   /**
@@ -108,7 +125,11 @@ public final class Session {
     forWrites[index] = Math.max(forWrites[index], offset);
   }
 
-  /** A shard that has two keys in one epoch has all keys between them, so one span is enough. */
+  /**
+   * Adds an answer to the {@link #strays}, and joins it with an earlier one of the same shard and
+   * epoch. A shard is a key range, so if it has two keys in one epoch, it also has all keys between
+   * them.
+   */
   private void addStray(Span span) {
     for (int i = 0; i < strays.size(); i++) {
       Span old = strays.get(i);
@@ -141,15 +162,19 @@ public final class Session {
     return seen;
   }
 
-  /** Returns the offset for the id of a new write of this key. One that is too small is safe. */
+  /**
+   * Returns the high watermark to send with a new write of this key; 0 if none is known. An offset
+   * that is too small is safe: the leader may refuse the write, but never applies it twice.
+   */
   public synchronized long writeOffset(Key key) {
     int index = layout.indexOf(key);
     return index < 0 ? 0 : forWrites[index];
   }
 
   /**
-   * Forgets the offset of a write id after the leader refused it. It is too old, or beyond the log
-   * of a node that was restored from a backup.
+   * Forgets the offset of a write id after the leader refused it. The leader does that if the
+   * offset is older than the write ids that it remembers, or beyond the log of a node that was
+   * restored from a backup.
    *
    * @return false if the client has seen another offset since
    */

@@ -17,13 +17,25 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A client's rules for one watch: which streams it opens, and how their cursors join into one. The
- * caller does the IO. Not thread-safe.
+ * caller does the I/O. Not thread-safe.
  *
- * <p>The watch's cursor has one <i>place</i>, a {@link FeedPosition}, for each shard. Each place
- * belongs to at most one stream, and only that stream's messages replace it. Every stream asks for
- * all watched keys, in some shards. So it ends wherever watched keys leave or enter one of its
+ * <p>The watched keys may lie in shards on several nodes, so a watch may need several
+ * <i>streams</i>, each a subscription at one node. The caller calls {@link #assign} while the plan
+ * {@link #lacksStreams}, opens the {@link #streams}, and reports what they bring to {@link
+ * #onMessage} and {@link #onEnd}.
+ *
+ * <p>The watch's cursor has one <i>place</i> for each shard: a {@link FeedPosition}, which says up
+ * to which offset the changes of a key range were received. Each place belongs to at most one
+ * stream, and only that stream's messages replace it. When a stream ends, its places are
+ * <i>unserved</i> until another stream continues from them.
+ *
+ * <p>A stream's request names all watched keys, and the shards in which the stream is to follow
+ * them. So the stream ends wherever a split or merge moves watched keys out of or into one of those
  * shards. The client's shard map only chooses the nodes: a stale map delays the watch, but loses
- * nothing.
+ * nothing. Maps and cursors carry {@code keyChanges}, the number of splits and merges that their
+ * maker knew, which tells which of two is newer.
+ *
+ * <p>The <i>heir</i> of a shard is the shard into which it was merged, or else the shard itself.
  *
  * @param <N> a node
  */
@@ -32,7 +44,7 @@ public final class WatchPlan<N> {
   /** The client's map of the shards, which may be stale. */
   public interface Shards {
 
-    /** See {@link Cursor#keyChanges}. */
+    /** Returns the number of splits and merges that the map knows. */
     int keyChanges();
 
     /** Returns the shards that have some of these keys. */
@@ -53,16 +65,27 @@ public final class WatchPlan<N> {
     OTHER_SHARDS,
     /** The cursor from which the watch continues was not made for its keys. */
     INVALID_CURSOR,
-    /** The streams no longer fit together, so changes may be missed: FEED_TRIMMED. */
+    /**
+     * The streams no longer fit together, so changes may be missed. The user sees that as
+     * FEED_TRIMMED.
+     */
     LOST
   }
 
   /** A subscription at one node. */
   public static final class Stream<N> {
     private final N node;
+
+    /** The shards that its request names; empty if it is the only stream, and serves all shards. */
     private final List<Integer> named;
+
     private final @Nullable Cursor from;
+
+    /**
+     * The shards whose places it owns: first those assigned to it, then those of its last cursor.
+     */
     private NavigableSet<Integer> shards;
+
     private boolean begun;
 
     /** The count of splits and merges in its newest cursor. */
@@ -110,12 +133,19 @@ public final class WatchPlan<N> {
   /** The shards of the places that belong to no stream. */
   private final NavigableSet<Integer> unserved = new TreeSet<>();
 
+  /** The largest count of splits and merges in any cursor so far. */
   private int keyChanges;
 
-  /** True while the watch has no position yet, because some of its first streams have not begun. */
+  /**
+   * True while a watch without a saved cursor has no position yet, because some of its first
+   * streams have sent nothing. A watch that continues a cursor is never new.
+   */
   private boolean isNew;
 
-  /** True once all watched keys have had a stream. */
+  /**
+   * True once every watched key has had a stream that sent a message, whether the watch was new or
+   * continues a cursor.
+   */
   private boolean begun;
 
   /**
@@ -167,8 +197,9 @@ public final class WatchPlan<N> {
   }
 
   /**
-   * True from the moment at which no later change can be missed. Until then, the caller passes on
-   * only the first message of each stream, and the end of a stream that had none.
+   * True from the moment at which no later change can be missed. Until then, the caller reports
+   * only the first event of each stream to this plan, be it a message or the end, and holds back
+   * the later events.
    */
   public boolean hasBegun() {
     return begun;
@@ -210,8 +241,13 @@ public final class WatchPlan<N> {
   }
 
   /**
-   * Drops the streams of shards that were merged with unserved ones, to continue them together.
-   * Returns the unserved shards that need not wait for such a stream.
+   * Returns the unserved shards that can get a stream now.
+   *
+   * <p>Shards with the same heir must continue in one stream. So if shard 1 was merged into shard
+   * 2, and only the stream of shard 1 has ended, the stream of shard 2 is dropped too. That makes
+   * its other shards unserved, so the step is repeated until no stream is dropped. A stream that
+   * {@link #isDraining} is kept, and the unserved shards that share an heir with it wait for its
+   * end.
    */
   private NavigableSet<Integer> rejoinMerged(Shards map) {
     int before;
@@ -231,7 +267,11 @@ public final class WatchPlan<N> {
     return free;
   }
 
-  /** True if the last changes of a merged shard may be on their way. They exist nowhere else. */
+  /**
+   * True if the stream follows a shard that has been merged away, and its cursor is older than the
+   * map. The last changes of that shard may still be on their way in this stream, and they exist
+   * nowhere else.
+   */
   private boolean isDraining(Stream<N> stream, Shards map) {
     return begun
         && stream.begun
@@ -251,24 +291,30 @@ public final class WatchPlan<N> {
     return shards;
   }
 
-  /** Takes the cursor of a message. The caller delivers its changes only if it is taken. */
+  /**
+   * Replaces the stream's places by those in the cursor of its next message. The caller delivers
+   * the message's changes only if the verdict is {@link Verdict#TAKEN}.
+   */
   public Verdict onMessage(Stream<N> stream, Cursor cursor, Shards map) {
+    // The shards of a new watch were chosen by the map. They are sure to cover the watched keys
+    // only if the node knows the same splits and merges.
     if (isNew && !stream.named.isEmpty() && cursor.keyChanges() != plannedKeyChanges) {
       return Verdict.OTHER_SHARDS;
     }
     NavigableSet<Integer> shards = new TreeSet<>();
     cursor.places().forEach(place -> shards.add(place.shard()));
+    // A stream must not replace a place that it does not own.
     if (shards.stream().anyMatch(s -> places.containsKey(s) && !stream.shards.contains(s))) {
       return Verdict.LOST;
     }
-    boolean isUsual = stream.begun && shards.equals(stream.shards);
+    boolean hasSameShards = stream.begun && shards.equals(stream.shards);
     stream.shards.forEach(places::remove);
     cursor.places().forEach(place -> places.put(place.shard(), place));
     keyChanges = Math.max(keyChanges, cursor.keyChanges());
     stream.shards = shards;
     stream.keyChanges = cursor.keyChanges();
     stream.begun = true;
-    return isUsual ? Verdict.TAKEN : checkCoverage(map);
+    return hasSameShards ? Verdict.TAKEN : checkCoverage(map);
   }
 
   /** Checks that the places still cover the watched keys, and notices when the watch has begun. */
@@ -279,6 +325,7 @@ public final class WatchPlan<N> {
     if (!isServed()) {
       return Verdict.TAKEN;
     }
+    // A node that is asked for all shards checks the whole saved cursor itself.
     boolean isCheckedByNode = streams.stream().anyMatch(stream -> stream.named.isEmpty());
     if (!coversWatchedKeys() || !(isNew || isCheckedByNode || mayCover(map))) {
       return isNew ? Verdict.LOST : Verdict.INVALID_CURSOR;
@@ -298,8 +345,10 @@ public final class WatchPlan<N> {
   }
 
   /**
-   * False if a watched shard descends from no shard of the cursor. No more can be checked if nodes
-   * of release 0.2 made the places.
+   * False if the saved cursor cannot have been made for the watched keys, because a watched shard
+   * is neither the heir of one of its shards, nor was split from one. This weak check is only for
+   * places that nodes of release 0.2 made. They name no keys, so {@link #coversWatchedKeys} cannot
+   * find a gap between them.
    */
   private boolean mayCover(Shards map) {
     if (cursor().namesKeys() || map.keyChanges() < keyChanges) {
@@ -329,8 +378,9 @@ public final class WatchPlan<N> {
   }
 
   /**
-   * Notes that a node has refused a stream's cursor as invalid. A saved place that does not name
-   * its keys may have no watched key at all, and only a node can tell. Such places are dropped.
+   * Notes that a node has refused a stream's cursor as invalid. A saved place from release 0.2 does
+   * not name its keys. Its shard may have no watched key at all, and only a node can tell. Such
+   * places are dropped.
    *
    * @return false if the watch cannot continue
    */

@@ -24,6 +24,23 @@ import org.jspecify.annotations.Nullable;
  * other member either has not begun, or has begun with this very disk. (In Kafka, the operator
  * distinguishes these cases when formatting the disk; in etcd, with a setting.)
  *
+ * <p>A start usually takes one of three paths:
+ *
+ * <ul>
+ *   <li>In a new cluster, an empty disk is DISCOVERING until all other members consent, then
+ *       RECORDING while it saves that decision in a {@link FoundingRecord}, and then SEATED.
+ *   <li>In an existing cluster, an empty disk is DISCOVERING until the controller (the Raft leader)
+ *       has vacated its seat, then RECORDING, JOINING and SEATED. A damaged disk takes the same
+ *       path, but begins with VACATING.
+ *   <li>After an ordinary restart, the member is CHECKING until a majority has answered, and then
+ *       starts Raft. If an answer names a start of this node that the disk does not remember, the
+ *       disk is an <i>old copy</i>, such as a restored snapshot, and the node stops.
+ * </ul>
+ *
+ * <p>A disk is <i>registered</i> once the cluster metadata names it as its node's disk. A node is
+ * <i>forgotten</i> if an operator has told the cluster to forget it. A <i>rival</i> is another
+ * process that runs with this node's id, but on another disk.
+ *
  * <p>Time is counted in ticks, so a pause of the process does not count. One thread gives the
  * inputs; any thread may call the methods that say so.
  */
@@ -32,8 +49,9 @@ public final class MemberLifecycle {
   public static final long TICK_MILLIS = 300;
 
   /**
-   * After this many ticks a member starts without the check for an old copy. No answer ever arrives
-   * if all configured members have been replaced.
+   * After this many ticks without a majority of answers, a member starts without the check for an
+   * old copy. It cannot wait for ever, because all configured members may have been replaced, and
+   * then no answer ever arrives.
    */
   public static final int UNCHECKED_TICKS = 33;
 
@@ -58,10 +76,11 @@ public final class MemberLifecycle {
   /**
    * The state of the data directory when the process starts.
    *
-   * @param record null if it is absent or damaged
+   * @param record how this disk became part of the quorum; null if that file is absent or damaged
    * @param hasTakenPart true if a file outside the quorum's folder shows that Raft has run here
    * @param registeredVersion a version of the metadata that names this disk; 0 if none is known
-   * @param starts the incarnations of all processes on this directory, including this one
+   * @param starts the incarnations (the random ids drawn at each start) of all processes that have
+   *     run on this directory, including this one
    */
   public record Disk(
       @Nullable FoundingRecord record,
@@ -89,14 +108,24 @@ public final class MemberLifecycle {
   /** The ticks since the state was entered. */
   private long ticks;
 
-  /** The answers that allow founding in this tick, or that have confirmed the disk. */
+  /**
+   * The favourable answers, by node id. While DISCOVERING, these are the answers of the current
+   * tick that allow founding. While CHECKING, they are the answers that have found nothing wrong
+   * with this disk.
+   */
   private final Map<Integer, MemberAnswer> consents = new TreeMap<>();
 
   /**
-   * Numbers the requests to vacate. An answer from an earlier round may be about an earlier seat.
+   * The number of the current requests to vacate, which go to all other members at once. Every
+   * change of state raises it too. An answer with an older number is ignored, because it may be
+   * about an earlier seat.
    */
   private long vacateRound;
 
+  /**
+   * The requests of the current {@link #vacateRound} that have not failed yet. The next round
+   * begins only when all have.
+   */
   private int unansweredVacates;
 
   /** True from a start of Raft until its files are discarded. */
@@ -158,7 +187,11 @@ public final class MemberLifecycle {
     return isLate;
   }
 
-  /** Returns what to answer another member about the founding. May be called from any thread. */
+  /**
+   * Returns what to answer a member that asks about its disk: that this member has neither founded
+   * nor joined the quorum yet, that it has founded the quorum together with that very disk, or that
+   * it has begun without that disk. May be called from any thread.
+   */
   public Founding foundingFor(IsrMember asker) {
     FoundingRecord known = record;
     if (known == null) {
@@ -218,7 +251,8 @@ public final class MemberLifecycle {
     switch (state) {
       case DISCOVERING -> discover(answer);
       case CHECKING -> check(answer);
-      // Only after an answer, because an old copy must not unseat the real member.
+      // Vacate only after an answer has passed the check above, because an old copy must not take
+      // the seat away from the real member.
       case VACATING -> {
         noteRival(answer);
         maybeVacate();
@@ -232,12 +266,14 @@ public final class MemberLifecycle {
         if (answer.isForgotten()) {
           onForgotten();
         } else if (answer.newestStart() != 0 || !host.wasRegistered()) {
-          // It was removed for a repair, which a crash has interrupted. A disk that was never
-          // registered asks as an empty one does: the controller refuses if another has its place.
+          // The other member still knows this disk, so the seat was vacated for a repair, which a
+          // crash has interrupted. Or this disk was never registered, and asks as an empty one
+          // does: the controller refuses if another disk has its place.
           maybeVacate();
         }
       }
-      // A node counts as forgotten until it registers, for which it must first finish joining.
+      // An answer that this node is forgotten is ignored here. The node counts as forgotten until
+      // it registers, for which it must first finish joining.
       case RECORDING, JOINING, STOPPED -> {}
     }
   }
@@ -308,7 +344,8 @@ public final class MemberLifecycle {
   // A disk that was part of the quorum
 
   private void check(MemberAnswer answer) {
-    // An earlier version only shows that the answering member lags.
+    // The disk was replaced if the metadata named another disk for this node after it had named
+    // this one. If it did so before, that only shows that the answering member lags.
     if (registeredVersion != 0 && answer.replacedVersion() > registeredVersion) {
       host.report(Notice.REPLACED, "");
       enter(MemberState.VACATING);

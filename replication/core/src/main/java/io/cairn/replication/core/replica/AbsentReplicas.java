@@ -7,13 +7,20 @@ import io.cairn.replication.core.metadata.ShardMetadata;
 import java.util.List;
 
 /**
- * Decides how long a leader keeps absent members in an ISR that would be too small without them. A
- * member is <i>absent</i> if it has failed or lags, but has everything that is committed. {@link
- * InSyncReplicas} asks before each proposal.
+ * Decides how long a leader keeps absent members among the in-sync replicas (ISR), when the ISR
+ * would be too small without them. A member is <i>absent</i> if it has failed or lags, but has
+ * everything that is committed. {@link InSyncReplicas} asks before each proposal.
  *
- * <p>No STRONG write can be confirmed without them, so taking them out gains little. While they
- * stay, nothing is committed without them, and each may lead when it returns. They are KIP-966's
- * eligible leader replicas. The leader continues alone only for a client that waits.
+ * <p>Suppose that three nodes are stopped one after the other. If the last leader shrinks the ISR
+ * to itself, only that node may lead after the restart. And it gains little, because it cannot
+ * confirm a STRONG write alone. While the absent members stay in the ISR, nothing is committed
+ * without them, so each may lead when it returns. Kafka calls them eligible leader replicas
+ * (KIP-966).
+ *
+ * <p>The leader therefore drops them only for a reason. It does so at once if a client waits,
+ * unless most nodes of the cluster seem to be gone. It does so after {@link #PATIENCE_LAGS} if that
+ * client still waits, or if a replica on a running node lags. In both cases it keeps a member that
+ * {@link #mayAnswer} soon.
  *
  * <p>This is a matter of availability only. Every choice is safe.
  */
@@ -32,7 +39,7 @@ final class AbsentReplicas {
 
   private final Followers followers;
 
-  /** The lag timeout. */
+  /** The lag timeout: how long a follower may lag before it normally leaves the ISR. */
   private final long lagTicks;
 
   /** True if members are absent, and a client waits or a running replica lags. */
@@ -56,8 +63,9 @@ final class AbsentReplicas {
    * @param absent members that have failed or lag, but have all that is committed; empty if the ISR
    *     is large enough without them
    * @param isAwaited true if a client waits for a commit or a read
-   * @param anyLags true if a replica is behind although its node runs. It may never fail, or need a
-   *     commit to catch up.
+   * @param anyLags true if a replica is behind although its node runs. Waiting for it might never
+   *     end: its node may never count as failed, or it may be unable to catch up until something is
+   *     committed.
    */
   List<IsrMember> keep(
       List<IsrMember> absent,
@@ -86,6 +94,11 @@ final class AbsentReplicas {
     return 2 * running < metadata.nodes().size();
   }
 
+  /**
+   * True if a follower's node may have stopped although the metadata still shows it as alive: its
+   * connection is lost, or it has not joined this leader and {@link #DOUBT_LAGS} have not passed
+   * yet.
+   */
   private boolean mayBeGone(int nodeId, ShardMetadata shard) {
     if (nodeId == shard.leader() || !shard.involves(nodeId)) {
       return false;
@@ -100,8 +113,9 @@ final class AbsentReplicas {
   }
 
   /**
-   * True if the member is worth waiting for, because the writes in flight would end below their
-   * level without it. Its node runs and may only be slow, or is stopping and still acknowledges.
+   * True if the member is worth waiting for: its node runs and may only be slow, or is stopping and
+   * still acknowledges. Without it, the STRONG writes in flight would be committed with too few
+   * copies, and their clients would get {@link WriteResult.BelowLevel} instead of a confirmation.
    */
   private boolean mayAnswer(IsrMember member, ClusterMetadata metadata) {
     FollowerProgress follower = followers.progress(member.nodeId());

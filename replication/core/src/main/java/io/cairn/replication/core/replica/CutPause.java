@@ -17,13 +17,27 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The requests to pause and to resume arrive as {@link ReadBarrier}s, whose offset is the number
  * of the cut. One cut at a time holds the writes, and never for longer than {@link #PAUSE_TICKS}.
+ *
+ * <p>A pause has two phases. At first new writes wait, but the operations that end prepared
+ * transactions still pass. Once the bound is reported, the leader {@link #isSealed}, and accepts
+ * nothing at all.
+ *
+ * <p>The same pause also holds back writes just before the leadership is moved to another replica
+ * ({@link #pauseWithoutCut}). That pause reports no bound, and is sealed from its start.
  */
 final class CutPause {
   private static final int PAUSE_TICKS = 10;
   private static final long NO_BOUND = -1;
 
   private final ReplicaContext context;
+
+  /**
+   * The leader's split or merge. Once that is proposed (<i>sealed</i>), the shard's keys may change
+   * at any moment, so no bound is reported or confirmed.
+   */
   private final KeyHandoff keyHandoff;
+
+  /** The shard's key range, which is reported with the bound. */
   private final KeySelection.Range keys;
 
   /** The number of the newest cut that has paused this leader. */
@@ -126,6 +140,10 @@ final class CutPause {
     }
   }
 
+  /**
+   * Returns the offset that the next accepted operation gets. Unlike the log end, it also counts
+   * the operations that are accepted but not in a record yet.
+   */
   private long nextOffset() {
     return context.log().retryWindow.endOffset();
   }

@@ -9,14 +9,20 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes the expired keys of a shard, while this node leads it. The store lists them in the order
- * of their deadlines. The sweep proposes an empty write for each key. That is enough, because the
- * replica deletes an expired key before it evaluates any write's condition ({@link WriteGuard}).
+ * Deletes the expired keys of a shard, while this node leads it. The store lists the
+ * <i>deadlines</i>, the expiry times with their keys, earliest first. For each key that is due, the
+ * sweep proposes a conditional write that writes nothing. That is enough, because the replica
+ * deletes an expired key before it evaluates any write's condition ({@link WriteGuard}).
  *
- * <p>Once all due keys are deleted, the sweep logs a mark ({@link Operation.Kind#CLOCK}). The
- * stores then drop the deadlines up to that time, including those of keys that were written again.
- * The {@link ShardClock} needs the marks too, so one is logged periodically while any deadline
- * remains, and one whenever the wall clock is set.
+ * <p>The sweep works in passes. A pass fixes the time of the leader's last tick, and handles the
+ * deadlines up to that time in one or more batches. Each call of {@link #turn} starts at most one
+ * batch.
+ *
+ * <p>At the end of a pass, the sweep may log a <i>mark</i>, an operation that records the pass's
+ * time ({@link Operation.Kind#CLOCK}). The stores then drop the deadlines up to that time,
+ * including those of keys that were written again. The {@link ShardClock} also needs the marks, to
+ * find the time again after a restart. So a mark is logged periodically while any deadline remains,
+ * and whenever somebody sets the wall clock.
  *
  * <p>Not thread-safe.
  */
@@ -71,7 +77,10 @@ public final class ExpirySweep {
   private final int batchKeys;
   private final long markMillis;
 
-  /** The time up to which keys are being deleted; null if no due key is left. */
+  /**
+   * The end of the current pass; null between passes. It has the time up to which keys are deleted,
+   * and the offset that the store must have applied before it lists all deadlines up to that time.
+   */
   private @Nullable Due until;
 
   /** The epoch in which this node leads; 0 if it does not. */
@@ -102,7 +111,10 @@ public final class ExpirySweep {
   /** True if the wall clock was set after the last mark. */
   private boolean isWallSet;
 
-  /** The time before which no deadline is left; 0 if the last batch found none that was due. */
+  /**
+   * How far the sweep has come on the shard's clock: all earlier deadlines are handled. 0 if the
+   * last batch found no deadline that was due.
+   */
   private long reachedMillis;
 
   // The batch under way
@@ -110,9 +122,13 @@ public final class ExpirySweep {
   /** The number of unanswered proposals, plus one while more are being made. */
   private int unanswered;
 
+  /** The keys of the batch for which a deletion was proposed. */
   private int expired;
+
   private final List<Deadline> batch = new ArrayList<>();
   private boolean hasMoreDue;
+
+  /** True if a read or a proposal of the batch has failed, so that the batch must be repeated. */
   private boolean failed;
 
   /**
@@ -127,9 +143,11 @@ public final class ExpirySweep {
 
   /**
    * Takes a reading of the node's two clocks. Call it before each {@link #turn}. After a restart,
-   * the wall time since the last mark counts as time that has passed. So a wall clock that was set
-   * needs a new mark.
+   * the shard's clock continues from the last mark, plus the wall time that has passed since that
+   * mark. If somebody has set the wall clock forward by an hour in between, keys would expire an
+   * hour early. So a wall clock that was set needs a new mark.
    *
+   * @param nanos the monotonic clock
    * @return true if a mark is due, even if no key has a deadline
    */
   public boolean onClocks(long wallMillis, long nanos) {
@@ -149,9 +167,9 @@ public final class ExpirySweep {
       return;
     }
     Due due = node.status().dueOrNull();
-    long now = due == null ? 0 : due.epoch();
-    if (now != epoch) {
-      epoch = now;
+    long currentEpoch = due == null ? 0 : due.epoch();
+    if (currentEpoch != epoch) {
+      epoch = currentEpoch;
       until = null;
       lastHandled = null;
       handledSinceMark = 0;
@@ -213,6 +231,8 @@ public final class ExpirySweep {
     node.propose(
         new WriteGuard(lookup, List.of(Operation.expire(key)), newest -> null),
         result -> {
+          // The guard writes nothing, so NotMet means success. MOVED means that the key lies
+          // outside the shard; see hasSkipped.
           boolean isOutside = result.equals(new WriteResult.Refused(WriteResult.Refusal.MOVED));
           hasSkipped |= isOutside;
           failed |= !isOutside && !(result instanceof WriteResult.NotMet);
@@ -260,6 +280,10 @@ public final class ExpirySweep {
     return now == null || reachedMillis == 0 ? 0 : Math.max(0, now.millis() - reachedMillis);
   }
 
+  /**
+   * Logs a mark at the end of a pass, if the wall clock was set, or if a periodic mark is due and
+   * the store has deadlines, handled or not.
+   */
   private void maybeMark(Due end) {
     boolean isTime =
         markedMillis == 0

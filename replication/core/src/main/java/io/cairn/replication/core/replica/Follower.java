@@ -16,8 +16,13 @@ import org.jspecify.annotations.Nullable;
  * log there. Then it appends and acknowledges what the leader sends. It joins again whenever the
  * leader falls silent, or after it had to drop records.
  *
- * <p>It also <i>offers</i> the truncated writes to the leader, which may write them again ({@link
- * IncomingOffer}). Checks invariants I6 and I7 of docs/internals/replica-protocol.md.
+ * <p>A failover can truncate (<i>cut</i>) writes that the previous leader had already acknowledged
+ * as EVENTUAL. So the follower keeps such writes in {@code context.cutOff()}, and <i>offers</i>
+ * them to the new leader, which may write them again ({@link IncomingOffer}). Checks invariants I6
+ * and I7 of docs/internals/replica-protocol.md.
+ *
+ * <p>If the leader's log contradicts this one in a way that no ordinary failover explains, the
+ * replica has <i>diverged</i>. It then keeps its log as it is, and joins no leader.
  */
 final class Follower {
   private final ReplicaContext context;
@@ -30,15 +35,21 @@ final class Follower {
   /** The newest version of the cluster metadata that this replica knows. */
   private long metadataVersion;
 
-  /** See {@link ShardMetadata#doubtfulEpoch}; 0 while the feature level has no offers for it. */
+  /**
+   * The newest epoch whose leader may have lacked committed records, for example because an
+   * operator forced its election ({@link ShardMetadata#doubtfulEpoch}). 0 if there is none, or if
+   * the cluster's feature level is too old to offer such records again.
+   */
   private long doubtfulEpoch;
 
   /** The number of the newest Join. The numbering never restarts. */
   private long joinNumber;
 
   /**
-   * The number of the last Join that described another log, or went to another leader. The answer
-   * to any later Join counts, because a round trip may take longer than the wait for an answer.
+   * Answers to the Joins up to this number are ignored, because the log or the leader has changed
+   * since they were sent, or an answer was already used. The answer to any later Join counts, not
+   * only that to the newest, because a round trip may take longer than the wait before a Join is
+   * repeated.
    */
   private long outdatedJoinNumber;
 
@@ -54,7 +65,10 @@ final class Follower {
   /** True if the leader has not been heard since the newest Join. */
   private boolean awaitsJoinAnswer;
 
-  /** The leader's newest heartbeat round, which each acknowledgement echoes. */
+  /**
+   * The number of the leader's newest heartbeat round. Each acknowledgement echoes it, which shows
+   * the leader that this replica still followed it after that round began.
+   */
   private long round;
 
   private long leaderHighWatermark;
@@ -68,8 +82,10 @@ final class Follower {
   /** The time of the last tick; 0 before the first. */
   private long tickNanos;
 
-  // The leader's report that all writes committed until freshNanos are below freshOffset.
-  // freshNanos is 0 if no report is pending.
+  // The leader's pending report about how fresh this replica's data is: all writes that were
+  // committed until freshNanos, a time on this node's clock, lie below freshOffset. Once the high
+  // watermark reaches that offset, reads with a staleness limit can rely on that time. freshNanos
+  // is 0 if no report is pending.
   private long freshNanos;
   private long freshOffset;
 
@@ -238,9 +254,11 @@ final class Follower {
   }
 
   /**
-   * Truncates the log. The high watermark is only a lower bound of what was committed, above all
-   * after a power cut. So the truncated records may have been acknowledged if a later leader may
-   * have lacked committed records ({@link #doubtfulEpoch}).
+   * Truncates the log. Normally the truncated records were never committed, or the leader would
+   * have them. That argument fails if the shard has had a {@linkplain #doubtfulEpoch doubtful
+   * leader} since the last record of this log. This replica's high watermark does not settle the
+   * question either, because it is only a lower bound of what was committed, above all after a
+   * power cut. The records are then treated as possibly acknowledged.
    */
   private void cut(long endOffset, Consumer<Effect> effects) {
     if (doubtfulEpoch > log.lastEpoch()) {
@@ -272,7 +290,7 @@ final class Follower {
     if (!from.equals(leader)) {
       return; // the sender is not known to lead yet
     }
-    context.clock().onHeard(append.clockMillis()); // better than a guess, also before the join
+    context.clock().onHeard(append.clockMillis()); // valid even before this replica has joined
     if (!joined) {
       return;
     }
@@ -288,7 +306,8 @@ final class Follower {
       }
       answer |= !maybeAppend(records.get(i), effects);
     }
-    // Keep a pending report, because under load the log might never reach the newest one.
+    // Keep a pending report instead of replacing it. Under load, the high watermark might never
+    // catch up with the newest report.
     if (freshNanos == 0) {
       freshNanos = append.freshNanos();
       freshOffset = append.highWatermark();
@@ -362,8 +381,9 @@ final class Follower {
   }
 
   /**
-   * Acknowledges only durable records (invariant I1). Each acknowledgement also supports the
-   * leader's read lease ({@link LeasePromises}).
+   * Acknowledges only durable records (invariant I1). Each acknowledgement also promises that this
+   * replica, if it leads next, confirms no write while this leader's read lease may be valid
+   * ({@link LeasePromises}).
    */
   private void acknowledge(Consumer<Effect> effects) {
     context.promises().give(Invariant.checkPresent(leader, "a follower knows whom it asks"));

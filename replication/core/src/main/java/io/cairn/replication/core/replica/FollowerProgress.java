@@ -14,7 +14,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A connection keeps the order of messages, and loses none unless it breaks. So silence is no
  * reason to send records again: they may be crossing a slow link. The leader <b>probes</b> instead,
- * with a heartbeat round. Records that the follower lacks when it acknowledges that round are lost.
+ * with a heartbeat round: a numbered empty message, whose number the follower echoes. Records that
+ * were sent before it, and that the follower lacks when it acknowledges that round, are lost.
+ *
+ * <p>A follower gets records only after it has <i>joined</i>, that is, has asked the leader up to
+ * where their logs match. It then gets each new record as it is appended. If it falls behind, the
+ * leader reads the missing records from its log.
  *
  * <p>Holds at all times: acknowledged &lt;= next offset. The records in flight lie between the two.
  */
@@ -28,7 +33,10 @@ final class FollowerProgress {
   /** The follower's process that sent the latest Join; null if none has joined in this epoch. */
   private @Nullable ProcessId process;
 
-  /** The number of times that the follower's process has reopened the replica. */
+  /**
+   * How often the follower's process has reopened its replica, for example after replacing it with
+   * a snapshot. Messages with a lower count describe a log that is gone.
+   */
   private int reopened;
 
   /** False if the follower must join, or join again, before it is sent anything. */
@@ -54,10 +62,14 @@ final class FollowerProgress {
   /** The end of the follower's log, including records that are not on its disk yet. */
   private long ackedLogEndOffset;
 
+  /** The newest heartbeat round that the follower has acknowledged. */
   private long ackedRound;
 
-  // Times on the follower's clock: that of its newest Ack, that which noteHeard has saved, and the
-  // newest at which this replica is known to have led. See PeerMessage.Append#freshNanos.
+  // Three times on the follower's own clock, by which it learns how fresh its data is. heardNanos
+  // is the time in its newest Ack. When a heartbeat round begins, that is saved as notedNanos. Once
+  // all in-sync replicas have acknowledged the round, this replica is known to have led at that
+  // time, which becomes freshNanos and is sent back to the follower. See
+  // PeerMessage.Append#freshNanos.
   private long heardNanos;
   private long notedNanos;
   private long freshNanos;
@@ -70,7 +82,11 @@ final class FollowerProgress {
 
   private long inFlightBytes;
 
-  /** How many bytes the follower's backlog has grown since it was smallest. */
+  /**
+   * How many bytes the follower's backlog has grown since it was smallest. Each new record that
+   * cannot be sent at once adds to it, and each record that is sent subtracts. It keeps growing
+   * only if the follower is slower than the writes.
+   */
   private long lostGroundBytes;
 
   /**
@@ -85,8 +101,10 @@ final class FollowerProgress {
   private long probeRound = NO_PROBE;
   private long probeEndOffset;
 
-  // The target is the leader's log end and heartbeat round at an earlier tick. A follower keeps up
-  // if it reaches one target after the other.
+  // Lag is measured with a target: the leader's log end and heartbeat round at an earlier tick. At
+  // the first tick after the follower has acknowledged both, the leader's current values become the
+  // next target. So ticksSinceTarget stays small for a follower that keeps up, even if steady
+  // writes never let it reach the log end.
   private long targetOffset;
   private long targetRound;
   private int ticksSinceTarget;
@@ -196,7 +214,9 @@ final class FollowerProgress {
     ackedLogEndOffset = commonEndOffset;
     readingFromOffset = NOT_READING;
     ticksKeptUp = 0;
-    // Also after a lost connection, which may have been only the one that brings the Acks.
+    // Records that were sent to this very replica may still be on their way, so they are probed and
+    // not sent again. That holds even after a lost connection, which may have been only the one
+    // that brings the Acks.
     if (isSameReplica && nextOffset > commonEndOffset) {
       ticksWithoutProgress = options.resendTicks(); // the records in flight are probed at once
     } else {
@@ -205,8 +225,9 @@ final class FollowerProgress {
   }
 
   /**
-   * True if the follower already knew, when it joined, that it had been added to the shard. Then it
-   * cannot have deleted the log that it reported.
+   * True if the follower already knew, when it joined, that it had been added to the shard.
+   * Otherwise it may have reported a log from an earlier time as a replica, and have deleted that
+   * log since.
    */
   boolean hasJoinedSince(PendingMembership added) {
     return metadataVersion >= added.sinceVersion();

@@ -15,16 +15,20 @@ import java.util.function.Consumer;
 
 /**
  * The other replicas, as the leader of an epoch sees them. Sends them the log, and knows what they
- * have acknowledged.
+ * have acknowledged. A follower gets records only after it has <i>joined</i>, that is, has asked
+ * the leader up to where their logs match.
  *
  * <p>Each message has the number of a heartbeat <b>round</b>. A follower that acknowledges a round
  * confirms that it still followed this leader after the round had begun. Checks invariant I6 of
  * docs/internals/replica-protocol.md.
+ *
+ * <p>A shard that has been idle for a while is <i>at rest</i>, and its rounds are seconds apart.
+ * Each of them tells the followers how long the leader may be silent.
  */
 final class Followers {
   /**
-   * How many windows of in-flight records a follower may fall further behind before the log stops
-   * keeping records for it.
+   * The log stops keeping records for a follower whose backlog has grown by more than this many
+   * times {@link #maxInFlightBytes}; see {@link #neededOffset}.
    */
   private static final int LOST_WINDOWS = 16;
 
@@ -38,6 +42,7 @@ final class Followers {
   /** By node, in the order of their ids. */
   private final Map<Integer, FollowerProgress> byNode = new TreeMap<>();
 
+  /** The number of the newest heartbeat round in this epoch. */
   private long round;
 
   /** The high watermark that the followers got with the newest heartbeat round. */
@@ -45,7 +50,10 @@ final class Followers {
 
   private int ticksSinceRound;
 
-  /** How long the shard has been idle. At its limit the shard rests, and its rounds slow down. */
+  /**
+   * How long the shard has been idle. The shard is at rest once this reaches the option {@code
+   * restTicks}.
+   */
   private int unusedTicks;
 
   /** The window of unacknowledged bytes for each follower. It varies with the node's memory. */
@@ -260,12 +268,16 @@ final class Followers {
   }
 
   /**
-   * Begins a heartbeat round each tick, or less often if it would carry nothing new. This matters
-   * because a node may have hundreds of shards that wait for its disk or for a failed node. The
-   * rounds of an idle shard are seconds apart.
+   * Begins a heartbeat round if one is due; called once a tick. A round is due at once if the high
+   * watermark has moved, a follower is about to return to the in-sync replicas (ISR), or a follower
+   * must be <i>probed</i>, that is, asked whether the records in flight were lost. Otherwise the
+   * round would carry nothing new, and comes less often. This matters because a node may have
+   * hundreds of shards that wait for its disk or for a failed node.
    *
-   * @param inSync the {@linkplain InSyncReplicas#maximal maximal ISR}
-   * @param isLeased true if reads may need a round each tick, while the shard is in use
+   * @param inSync the {@linkplain InSyncReplicas#maximal maximal ISR}: all replicas that are, or
+   *     may soon be, in the ISR
+   * @param isLeased true if read leases are on. Rounds extend the lease, so one begins each tick
+   *     unless the shard is at rest.
    * @return true if a round has begun
    */
   boolean maybeBeginRound(List<IsrMember> inSync, boolean isLeased, Consumer<Effect> effects) {
@@ -282,8 +294,10 @@ final class Followers {
   }
 
   /**
-   * True if a follower outside the ISR has caught up, and has yet to show that it keeps up. A node
-   * that stands aside may stay outside for days after that.
+   * True if a follower outside the ISR has caught up, and has yet to show that it keeps up, which
+   * it does by acknowledging rounds. A follower that has shown that no longer counts, even if it is
+   * not admitted: a node that stands aside because of its bad links or slow disk may stay outside
+   * for days.
    */
   private boolean isAnyComingBack(List<IsrMember> inSync) {
     for (FollowerProgress follower : byNode.values()) {

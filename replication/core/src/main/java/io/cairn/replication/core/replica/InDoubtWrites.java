@@ -17,21 +17,27 @@ import java.util.function.Predicate;
  *
  * <p>Nobody can tell whether the writes were committed. If they were not, their clients were told
  * that the outcome is unknown. So a transaction is <i>offered</i> to the new leader, to be written
- * again ({@link IncomingOffer}), only if it would also be correct as a late attempt: it has read no
- * keys but those that it writes, and the leader can check that these are unchanged. All other
- * writes stay missing, and so do those that build on them.
+ * again ({@link IncomingOffer}), only if it would also be correct for a delayed request of that
+ * client to be applied now: it has read no keys but those that it writes, and the leader can check
+ * that these are unchanged. All other writes stay missing, and so do those that build on them.
  *
  * <p>Every write is offered, not only the newest of each key, because the leader needs all write
  * ids to recognise retries.
+ *
+ * <p>Each offered write ends in one of three ways. The leader has <i>placed</i> it, that is,
+ * written it again. Or it is <i>overwritten</i>, because its key has a newer value. Or it stays
+ * <i>missing</i>. The operator gets a {@link #report} with these counts. A single write counts as a
+ * transaction of one operation.
  */
 final class InDoubtWrites {
   /** The transactions that are still to be offered, oldest first. */
   private final Deque<List<OfferedWrite>> waiting = new ArrayDeque<>();
 
   /**
-   * The keys of earlier offers that the leader has written again. The leader mistakes such a write
-   * for a newer one if its epoch differs from that of the next offered write, so these keys must
-   * not count as overwritten.
+   * The keys that the leader has placed in answer to earlier offers. Suppose that two writes of a
+   * key are from different epochs, and go in different offers. The leader places the first, and
+   * then declines the second, because it takes the first for a newer write. The second write is
+   * then missing, and must not count as overwritten.
    */
   private final Set<Key> placedKeys = new TreeSet<>();
 
@@ -75,8 +81,8 @@ final class InDoubtWrites {
   }
 
   /**
-   * True if the transaction can safely be written again. A clear cannot, because it would now
-   * delete other keys, and neither can a step of a two-phase commit.
+   * True if the transaction can safely be written again. A range delete (a <i>clear</i>) cannot,
+   * because it would now delete other keys, and neither can a step of a two-phase commit.
    */
   private static boolean isRepeatable(byte[] operation) {
     return Operation.changesOneKey(operation)
@@ -85,10 +91,11 @@ final class InDoubtWrites {
   }
 
   /**
-   * Drops the transactions that have an unfit write, and the later ones that may have read their
-   * results.
+   * Drops the waiting transactions that have a write for which {@code isUnfit} is true, and the
+   * later ones that may have read their results.
    *
    * @param lostKeys the keys of earlier writes that stay missing
+   * @return true if any transaction was dropped
    */
   private boolean giveUp(Predicate<OfferedWrite> isUnfit, Set<Key> lostKeys) {
     Set<Key> lost = new TreeSet<>(lostKeys);
@@ -108,11 +115,18 @@ final class InDoubtWrites {
     return waiting.size() < before.size();
   }
 
+  /**
+   * True if the write may depend on the value of one of these keys. Only a STRONG write can have
+   * had a condition on its key.
+   */
   private static boolean mayHaveRead(OfferedWrite write, Set<Key> keys) {
     return write.isStrong() && keys.contains(write.key());
   }
 
-  /** Gives up the writes of other keys. Returns true if there were any. */
+  /**
+   * Gives up the writes outside these keys, which are all that the shard has now. Returns true if
+   * there were any.
+   */
   boolean retain(KeySelection keys) {
     return giveUp(write -> !keys.contains(write.key()), Set.of());
   }
@@ -147,6 +161,11 @@ final class InDoubtWrites {
   /**
    * Removes the offered transactions, and sorts their writes by the leader's answer: written again,
    * overwritten, or missing.
+   *
+   * <p>A write that was not placed counts as overwritten only if nothing else can explain that. It
+   * is missing if its transaction is valid only as a whole, if it may have read a missing write, or
+   * if its key is among the {@link #placedKeys}. If the leader's log no longer reaches back to the
+   * cut (<i>out of reach</i>), all waiting writes stay missing.
    *
    * @param offered the last result of {@link #next}
    */

@@ -18,10 +18,17 @@ import org.jspecify.annotations.Nullable;
  * <p>A proposal may still take effect late, whatever answer the leader got. So until the leader
  * sees a newer version of the metadata, any ISR that it has proposed may become the agreed one. All
  * their members count: they are the <b>maximal ISR</b> (KIP-497, KIP-966).
+ *
+ * <p>For each proposal, the leader works out the ISR that it {@linkplain #wanted wants}. If that
+ * would be too small, {@link AbsentReplicas} may keep members in it that have failed or lag. A
+ * <i>learner</i> is a new replica that is still catching up, often to replace another one. A
+ * proposal names each member's process, which is a node, its disk, and an incarnation that
+ * identifies one start. In this way it tells the quorum which processes the leader has seen with
+ * every committed record.
  */
 final class InSyncReplicas {
-  /** The limit of {@link #patienceTicks}, as a multiple of its first value. */
-  private static final int MAX_PATIENCE = 16;
+  /** The limit of {@link #repeatTicks}, as a multiple of its first value. */
+  private static final int MAX_BACKOFF = 16;
 
   private final ReplicaContext context;
   private final Followers followers;
@@ -33,7 +40,9 @@ final class InSyncReplicas {
   /** How long a follower may take to acknowledge the first record of the epoch. */
   private final int openingTicks;
 
+  /** The newest metadata of the shard that this leader has seen, with the agreed ISR. */
   private ShardMetadata agreed;
+
   private List<IsrMember> maximal;
 
   /** Followers that keep up, and may enter as soon as they have reached the high watermark. */
@@ -50,15 +59,20 @@ final class InSyncReplicas {
   private int ticksSinceProposal;
 
   /** How long to wait before repeating a proposal. Grows, because the quorum may be busy. */
-  private int patienceTicks;
+  private int repeatTicks;
 
+  /**
+   * @param patience the factor, at least 1, by which timeouts are stretched on nodes with many
+   *     replicas
+   */
   InSyncReplicas(
       ReplicaContext context,
       Followers followers,
       ShardMetadata agreed,
       long epochStartOffset,
       int patience) {
-    // The epoch's first record is written twice in turn: by the leader, then by the follower.
+    // The extra time counts twice, because the epoch's first record is written twice in turn: by
+    // the leader, then by the follower. A patience of 1 gives just the lag timeout.
     openingTicks = (2 * patience - 1) * context.options().replication().isrLagTicks();
     this.context = context;
     this.followers = followers;
@@ -117,16 +131,16 @@ final class InSyncReplicas {
         .forEach(member -> wanted.add(unseen(member)));
     int usual = context.options().replication().proposalTicks();
     if (wanted.size() != proposedSize) {
-      patienceTicks = usual; // another set is news, not a repetition
+      repeatTicks = usual; // a different ISR is proposed without the backoff
     }
     boolean isDue =
         proposed
-            ? ticksSinceProposal >= patienceTicks
+            ? ticksSinceProposal >= repeatTicks
             : !isAgreed(wanted) || isNewlyChecked(wanted, metadata);
     if (!isDue) {
       return null;
     }
-    patienceTicks = proposed ? Math.min(2 * patienceTicks, MAX_PATIENCE * usual) : usual;
+    repeatTicks = proposed ? Math.min(2 * repeatTicks, MAX_BACKOFF * usual) : usual;
     proposed = true;
     proposedSize = wanted.size();
     ticksSinceProposal = 0;
@@ -148,7 +162,8 @@ final class InSyncReplicas {
 
   /**
    * True if the leader has verified that all ISR members have every committed record, but the
-   * metadata does not record that check yet.
+   * metadata does not record that check yet. A member that has restarted needs the check, because
+   * its disk may be an old copy. The leader records the check by proposing the unchanged ISR.
    */
   private boolean isNewlyChecked(List<ProcessId> wanted, ClusterMetadata metadata) {
     return agreed.isr().size() > 1
@@ -210,6 +225,7 @@ final class InSyncReplicas {
         .toList();
   }
 
+  /** True if a replica or learner is not in the wanted ISR, although its node is alive. */
   private boolean anyOtherRuns(List<ProcessId> wanted, ClusterMetadata metadata) {
     return metadata.nodes().values().stream()
         .filter(node -> node.alive() && agreed.involves(node.nodeId()))
@@ -243,8 +259,8 @@ final class InSyncReplicas {
   }
 
   /**
-   * Returns the member's process. Its incarnation is {@code NOT_SEEN} until the leader has seen
-   * that the member has everything committed.
+   * Returns the process to name for a member in a proposal. Its incarnation is {@code NOT_SEEN}
+   * until the leader has seen that the member has everything committed.
    */
   private ProcessId processOf(IsrMember member, FollowerProgress follower) {
     return follower.isOnDiskOf(member) && hasCommitted(follower)
@@ -269,7 +285,8 @@ final class InSyncReplicas {
 
   /**
    * True if the follower has everything that is committed. The high watermark alone does not show
-   * that, because a new leader's may be lower than the previous leader's.
+   * that, because a new leader's may be lower than the previous leader's. So the follower must also
+   * have reached the start of the epoch, below which lies all that earlier leaders have committed.
    */
   private boolean hasCommitted(FollowerProgress follower) {
     return follower.ackedOffset() >= context.status().highWatermark()
@@ -277,8 +294,9 @@ final class InSyncReplicas {
   }
 
   /**
-   * True if a learner would replace an in-sync replica that is still needed. The learner must then
-   * wait, because it could otherwise become the only copy.
+   * True if admitting the learner would leave too few replicas in sync. The change that admits a
+   * learner also removes the replica that it replaces. If that replica is in sync and still needed,
+   * the learner must wait, because it could otherwise become the only copy.
    */
   private boolean leavesTooFew(
       List<ProcessId> wanted, PendingMembership pending, ClusterMetadata metadata) {

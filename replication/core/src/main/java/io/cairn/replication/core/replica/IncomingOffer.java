@@ -23,12 +23,20 @@ import org.jspecify.annotations.Nullable;
  * after a failover. The leader writes them again, or <i>places</i> them, unless something newer has
  * changed their keys.
  *
- * <p>An operation counts as newer if it lies in this log at or after the offset where the other log
- * was cut, unless it is an EVENTUAL write with an earlier {@link WriteOrigin}. The leader reads its
- * log from that offset, and also checks the operations that it accepts meanwhile.
+ * <p>The two logs were the same up to the offset where the other log was truncated (<i>cut</i>). So
+ * the leader reads its log from that offset, and also checks the operations that it accepts
+ * meanwhile. An offered write is <i>superseded</i> if one of those operations changes its key. The
+ * leader then places the remaining writes, and answers once they are committed.
  *
- * <p>{@link InDoubtWrites} may be transactions, and may have several writes of a key. They are
- * placed in their order. A transaction that has read its keys is placed whole or not at all.
+ * <p>There is an exception, because an operation after the cut may itself be an old write that was
+ * placed. So each placed write is preceded by a <i>note</i>, a NO_OP with its {@link WriteOrigin}:
+ * the epoch and offset at which it was first appended. An operation with an earlier origin need not
+ * supersede the offered write; see {@link #isOlder}.
+ *
+ * <p>Most offers have only EVENTUAL writes, one for each key. After a forced election, an offer may
+ * also have STRONG writes that were perhaps acknowledged ({@link InDoubtWrites}). These may be
+ * transactions, and may have several writes of a key. They are placed in their order. A transaction
+ * that has read its keys is placed whole or not at all.
  *
  * <p>It works on one offer at a time. The others are sent again until it is their turn.
  */
@@ -40,6 +48,11 @@ final class IncomingOffer {
   private static final int PADDING_PER_TICK = 10_000;
 
   private final ReplicaContext context;
+
+  /**
+   * The keys that came to this shard in merges. Their earlier changes are not in this log, so a
+   * write of a key that came after the cut is never placed.
+   */
   private final MergedKeys mergedKeys;
 
   /** The replica that made the offer; null for no offer. */
@@ -51,10 +64,17 @@ final class IncomingOffer {
   /** The offered writes that are neither placed nor superseded so far. */
   private final TreeMap<Key, List<OfferedWrite>> open = new TreeMap<>();
 
-  /** The offered transactions whose turn has not come yet, with their superseded writes. */
+  /**
+   * The offered transactions that are yet to be placed or dropped, oldest first; a single write
+   * counts as a transaction. Unlike {@link #open}, this still has the superseded writes.
+   */
   private final Deque<List<OfferedWrite>> transactions = new ArrayDeque<>();
 
-  /** The offsets of the offered writes whose retries were told that their condition is not met. */
+  /**
+   * The offsets of the offered conditional writes whose clients have retried them here, and were
+   * told that the condition is not met. That answer is final, so these writes must not be placed.
+   * The log records it as a NO_OP with the write's id.
+   */
   private final Set<Long> notMet = new TreeSet<>();
 
   /** The log was read up to here. */
@@ -159,6 +179,9 @@ final class IncomingOffer {
     }
   }
 
+  /**
+   * Removes the writes of this key for which {@code isDone} is true from the {@link #open} ones.
+   */
   private void close(Key key, Predicate<OfferedWrite> isDone) {
     List<OfferedWrite> writes = open.get(key);
     if (writes != null && writes.removeIf(isDone) && writes.isEmpty()) {
@@ -167,10 +190,18 @@ final class IncomingOffer {
   }
 
   /**
-   * True if the offered write may replace the cursor's operation on its key. That is so if the
-   * operation preceded it in the log that it was cut off from, or if both are EVENTUAL and the
-   * operation is older. It is never so for another STRONG write, which may have begun after the
-   * offered one was confirmed. Nor is it so for another attempt of the offered write.
+   * True if the cursor's operation is older than the offered write of the same key, and so does not
+   * supersede it. The operation's origin must be earlier, and one of these must hold:
+   *
+   * <ul>
+   *   <li>Both are from the same epoch, so the operation preceded the offered write in the log from
+   *       which that was cut off.
+   *   <li>Both are EVENTUAL.
+   * </ul>
+   *
+   * <p>An earlier origin alone does not suffice for a STRONG write of another epoch, which may have
+   * begun after the offered write was confirmed. And another attempt of the offered write itself
+   * never counts as older, so that the write is not applied twice.
    */
   private static boolean isOlder(OperationCursor cursor, WriteOrigin origin, OfferedWrite write) {
     return origin.isBefore(write)
@@ -257,9 +288,14 @@ final class IncomingOffer {
   }
 
   /**
-   * True if the write, after its note, would get a lower offset than it had. The retry window
-   * relies on no attempt lying below the offset that its client had seen, and that may be as high
-   * as the write's old offset: a forced leader has less than was committed.
+   * True if the write, after its note, would get a lower offset than it had, so that NO_OPs must
+   * fill the log first.
+   *
+   * <p>To recognise retries, the leader relies on every attempt of a write lying at or after the
+   * high watermark that its client had seen before. That may be as high as the write's old offset,
+   * while the log of a leader whose election was forced may end below what was committed. For
+   * example, if the client had seen offset 90, the write was at 100, and this log ends at 80, the
+   * write must not be placed at 81.
    */
   private boolean needsPadding(OfferedWrite write) {
     return Operation.clientId(write.operation()) != Operation.NO_CLIENT
@@ -276,6 +312,9 @@ final class IncomingOffer {
     }
   }
 
+  /**
+   * @param outOfReach true if this log no longer reaches back to the cut, so that nothing is placed
+   */
   private void answer(boolean outOfReach, Consumer<Effect> effects) {
     ProcessId offering = Invariant.checkPresent(from, "an offer that is answered");
     PeerMessage.OfferAnswer answer =

@@ -18,9 +18,13 @@ import org.jspecify.annotations.Nullable;
  * The newest state of some keys, read before proposing a write that depends on them. It lets the
  * replica decide on the write without reading the store.
  *
- * <p>It covers every operation below its end offset. The replica finds those at or above it in the
- * pending tail, and brings the lookup up to date with them. If some of them have left the tail
- * meanwhile, the write must {@linkplain WriteResult.LookAgain repeat its lookup}.
+ * <p>The lookup reflects every operation below its end offset, which is the log end from just
+ * before the keys were read. The replica finds the later operations in the pending tail, and brings
+ * the lookup up to date with them. If some of them have been applied to the store meanwhile, and so
+ * have left the tail, the write must {@linkplain WriteResult.LookAgain repeat its lookup}.
+ *
+ * <p>A transaction may also depend on key ranges that its client has scanned. For those, the lookup
+ * holds no values, only whether anything in them has changed since the scan ({@link #compare}).
  *
  * <p>Not thread-safe. After the proposal it belongs to the replica, until the proposal has its
  * result.
@@ -102,6 +106,8 @@ public final class KeyLookup {
   }
 
   /**
+   * Sets the state of the key with this index, and returns this lookup.
+   *
    * @param stored null if the store does not have the key
    */
   public KeyLookup inStore(int index, @Nullable Entry stored) {
@@ -110,12 +116,17 @@ public final class KeyLookup {
   }
 
   /**
-   * Checks in the log whether keys have changed since they were read. Reads from disk.
+   * Searches the log for a change of the scanned keys since their scan, and notes the result for
+   * {@link #isRangeChanged}. Reads from disk. The search ends at the end offset, or lowers the end
+   * offset to where the log ends so far. The replica checks the later operations.
    *
-   * <p>The log can only prove that they have not if they were read in this shard, and have been in
-   * it ever since. In every other case they count as changed.
+   * <p>The log can only prove that the keys are unchanged if they were read in this shard, and have
+   * been in it ever since. In every other case they count as changed.
    *
-   * @param read how far the keys were seen
+   * @param scanned the key ranges that the transaction depends on
+   * @param read for each piece of those ranges, the shard and the log offset up to which its scan
+   *     saw the changes
+   * @param shard the number of this shard
    * @param log null if this node no longer has it
    */
   public void compare(KeySelection scanned, Frontier read, int shard, @Nullable ReplicaLog log) {
@@ -138,6 +149,10 @@ public final class KeyLookup {
   }
 
   /**
+   * Reads the log once, from the lowest offset of any span, and returns true at the first change. A
+   * span's keys are watched only from the span's own offset on, because its scan saw the earlier
+   * changes.
+   *
    * @param spans in the order of their offsets
    */
   private boolean isChanged(List<Span> spans, ReplicaLog log) {

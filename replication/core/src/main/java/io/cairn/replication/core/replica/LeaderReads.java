@@ -25,8 +25,13 @@ import org.jspecify.annotations.Nullable;
  *   <li>It has a read lease, which such a round gave it in advance.
  * </ul>
  *
+ * <p>A heartbeat round is a numbered message to all followers, which they acknowledge only while
+ * they follow this leader. A read lease is the time after the start of such a round for which they
+ * have promised to confirm no write as its successor.
+ *
  * <p>In the first and the last case most reads do not come here at all ({@link ReadRule}). Nor does
- * one that has waited for the disk during a whole round.
+ * a read whose lookup on the disk took so long that a whole round began and was acknowledged
+ * meanwhile.
  *
  * <p>{@link Leader} passes each read as a {@link ReadBarrier}, which stays in {@link
  * WaitingRequests} until it may answer. This class also maintains the read lease, and measures how
@@ -63,8 +68,9 @@ final class LeaderReads {
   private long leaseNanos;
 
   /**
-   * The heartbeat round that, once acknowledged, shows the replicas how recent their data is; null
-   * for none.
+   * The heartbeat round that is being used to measure freshness; null for none. Once it is
+   * acknowledged, the high watermark is known to cover every write that was committed before the
+   * round began.
    */
   private @Nullable TimedRound freshnessRound;
 
@@ -106,6 +112,10 @@ final class LeaderReads {
   /**
    * Completes a read, refuses it, or lets it wait: first for the transactions that lock its keys,
    * then for a heartbeat round, and then until its offset is committed or applied.
+   *
+   * <p>A COMMITTED barrier is for a read that has already looked up its keys, and waits until the
+   * newest offset that it saw is committed. An APPLIED barrier is for a read that will look only at
+   * the store, and waits until the store has everything up to now.
    */
   void add(ReadBarrier barrier, Consumer<Effect> effects) {
     if (sealed) {
@@ -146,7 +156,11 @@ final class LeaderReads {
     }
   }
 
-  /** Waits for the first round that began after the read came. That may be under way, or over. */
+  /**
+   * Waits for the first round that began after the read came. That round may be under way, or over.
+   * The barrier counts rounds over all epochs, like the status, but {@link Followers} numbers them
+   * within this epoch. So the round is found by counting back from the newest one.
+   */
   private void awaitRound(long offset, ReadBarrier barrier, Consumer<Effect> effects) {
     long begunSince = Math.max(0, status.round() - barrier.round());
     long needed = Math.max(1, followers.round() + 1 - begunSince);
@@ -158,9 +172,10 @@ final class LeaderReads {
   }
 
   /**
-   * Returns the offset up to which the store must be applied before a read of it may answer. A
-   * write from before the last tick may have renewed a key that would expire now. So the read waits
-   * for that write, even if a stalled log has not taken it yet.
+   * Returns the offset up to which the store must be applied before a read of it may answer. That
+   * is the log end, or more if a stalled log has not yet taken all writes that were accepted before
+   * the last tick. Such a write may have renewed a key that the read would otherwise take for
+   * expired, so the read waits for it too.
    */
   private long snapshotEndOffset() {
     ReplicaStatus.Due tick = status.dueOrNull();

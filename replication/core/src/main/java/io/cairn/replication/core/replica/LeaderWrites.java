@@ -25,6 +25,16 @@ import org.jspecify.annotations.Nullable;
  * which then becomes a record. A <i>blocked</i> write has no offset yet: it waits for a locked key,
  * or for the end of a pause.
  *
+ * <p>The {@code RetryWindow} has the write ids of the most recent operations, and so recognises
+ * retries. Each write also carries a <i>seen offset</i>, a high watermark that its client knew
+ * before the first attempt, so all attempts lie at or after it. If the window reaches back to that
+ * offset and lacks the id, the write is new. If it does not reach back that far, the outcome of a
+ * retry is unknown.
+ *
+ * <p>A write with conditions has a <i>guard</i> ({@link WriteGuard}). Its {@code look()} is the
+ * state of the keys as the node has read it, and its {@code judge()} decides from their newest
+ * state what to write.
+ *
  * <p>Holds at all times: log end + gathered operations = end of the {@code RetryWindow}.
  */
 final class LeaderWrites {
@@ -52,7 +62,10 @@ final class LeaderWrites {
    */
   private final boolean namesKeys;
 
-  /** True once the feature level lets the log state {@link Operation.Reads}. */
+  /**
+   * True once the cluster's feature level lets a transaction's first operation state which keys the
+   * transaction has read ({@link Operation.Reads}).
+   */
   private boolean logsReads;
 
   private LogSpace space = LogSpace.AVAILABLE;
@@ -68,7 +81,10 @@ final class LeaderWrites {
   /** The wall clock time that new records get as their timestamp. */
   private long nowMillis;
 
-  /** The end of the last accepted operation that is not part of expiring keys. */
+  /**
+   * The offset after the last accepted operation that somebody may wait for. That is any operation
+   * but those by which the leader expires keys.
+   */
   private long awaitedEndOffset;
 
   /** Now, on the shard's clock. */
@@ -139,6 +155,8 @@ final class LeaderWrites {
       long blockedBytes = blocked.memoryBytes();
       int accepted = gathered.count();
       propose(proposal, blocked.untilTick(), effects);
+      // Report why the write has to wait: it was blocked, or it was accepted but will be confirmed
+      // only when the lagging store has applied it.
       if (blocked.memoryBytes() > blockedBytes) {
         status
             .delays()
@@ -193,6 +211,7 @@ final class LeaderWrites {
     if (refusal != null) {
       refuse(proposal, refusal, effects);
     } else if (isBlocked(proposal) || mustPause(proposal)) {
+      // A transaction that has locked keys in other shards never waits, or two could deadlock.
       if (proposal.guard() != null && proposal.guard().holdsLocks()) {
         refuse(proposal, whyItWaits(proposal), effects);
       } else {
@@ -228,8 +247,9 @@ final class LeaderWrites {
 
   /**
    * True if the write has to wait, because of a {@link CutPause} or because the shard is about to
-   * give keys away. The operation that ends a prepared transaction is not paused, because both wait
-   * for it.
+   * give keys away. The operation that ends a prepared transaction (a system delete) still passes
+   * until the leader is {@link #sealed}, because a cut, a split and a merge all wait for the
+   * prepared transactions to end.
    */
   private boolean mustPause(Proposal proposal) {
     return sealed || (paused && !Operation.isSystemDelete(proposal.operation()));
@@ -323,6 +343,8 @@ final class LeaderWrites {
    */
   private void evaluateGuard(Proposal proposal, WriteGuard guard, Consumer<Effect> effects) {
     KeyLookup lookup = guard.look();
+    // The lookup cannot be brought up to date if it is from another epoch, or if operations after
+    // its end have already left the pending tail.
     if (lookup.epoch() != status.epoch()
         || log.pendingTail.storedEndOffset() > lookup.endOffset()) {
       effects.accept(new Effect.CompleteWrite(proposal, new WriteResult.LookAgain()));
@@ -443,9 +465,10 @@ final class LeaderWrites {
   }
 
   /**
-   * True if the write fits the {@link NodeBudget}. On an idle shard, a transaction that holds locks
-   * may go up to the higher limit of followers, because its own prepared parts may be what fills
-   * the node's budget.
+   * True if the write fits the {@link NodeBudget}. If this shard has no pending writes, a
+   * transaction that has already locked keys in other shards may go up to the higher limit of
+   * followers. Its own prepared parts in those shards may be what fills the node's budget, and they
+   * stay until the transaction ends.
    */
   private boolean hasMemoryFor(Proposal proposal) {
     long ownBytes = heapBytes();
@@ -534,10 +557,12 @@ final class LeaderWrites {
   }
 
   /**
-   * Turns a time to live into the time at which the key expires. Rounds up, so that the key never
-   * expires early. An increment keeps the expiry time of the previous value. If that time has
-   * passed, it is moved to just after the last tick, because the {@link ExpirySweep} no longer
-   * looks for earlier deadlines ({@link ReplicaStatus.Due}).
+   * Sets the final expiry time of a put. A negative expiry is a time to live, which becomes a time
+   * on the shard's clock. It is rounded up, so that the key never expires early.
+   *
+   * <p>A positive expiry is a time already, as when an increment keeps the expiry time of the
+   * previous value. If that time has passed, it is moved to just after the last tick, because the
+   * {@link ExpirySweep} no longer looks for earlier deadlines ({@link ReplicaStatus.Due}).
    */
   private void setExpiry(byte[] operation) {
     long expiry = Operation.expiry(operation);
@@ -560,7 +585,8 @@ final class LeaderWrites {
     return gathered.operations();
   }
 
-  // Writes cut off from a replica's log, and keys copied for a merge: no client waits for them
+  // Offered writes, for which no client waits: those that a failover has truncated from a replica's
+  // log, and the keys that another shard copies here for a merge
 
   /** True if there is disk space and memory for this many bytes of such writes. */
   boolean canTakeOffered(long bytes, LogSpace spaceNow) {

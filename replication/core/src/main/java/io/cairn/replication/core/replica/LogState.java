@@ -18,6 +18,9 @@ import java.util.function.Consumer;
  * The state of a replica's log, in any role: the records that are not yet durable, committed or
  * applied, the pending tail, the retry window, and the end offsets.
  *
+ * <p>The <i>retry window</i> has the write ids of the most recent operations, by which a leader
+ * recognises retries.
+ *
  * <p>{@link Replica} and its roles make every change of the log through this class. It performs no
  * I/O: it emits the effects that append, truncate (<i>cut</i>), trim and apply records, and is told
  * when the log and the store have caught up.
@@ -34,7 +37,10 @@ final class LogState {
   private final ReplicaStatus status;
   private final ShardClock clock;
 
-  /** The recent peak of uncommitted operations. It fades slowly, because retries come later. */
+  /**
+   * The recent peak of the number of uncommitted operations, by which {@link #fitWindow} enlarges
+   * the retry window. It fades slowly, because their retries arrive after the peak is over.
+   */
   private double mostUncommitted;
 
   private final EpochHistory epochHistory;
@@ -63,12 +69,19 @@ final class LogState {
   private long handedToStoreEndOffset;
   private long logStartOffset;
 
-  /** The two offsets of the last {@link Effect.TrimLog}. */
+  /**
+   * The two offsets of the last {@link Effect.TrimLog}: below the first no replica needs the log,
+   * and below the second this replica does not. A log that is short of disk space trims to the
+   * second.
+   */
   private long trimmedOffset;
 
   private long trimmedIfShortOffset;
 
-  /** The number of truncations so far. It reveals a report of the log from before the last one. */
+  /**
+   * The number of truncations so far. Each report of the durable end carries the count that the log
+   * had then, so a report from before the last truncation can be ignored.
+   */
   private int cuts;
 
   LogState(ReplicaOptions options, RecoveredState start, ReplicaStatus status, ShardClock clock) {
@@ -134,9 +147,10 @@ final class LogState {
 
   /**
    * Resizes the {@link RetryWindow} to this replica's share of the node's budget. Resizing copies
-   * the window, so a small change is ignored. Uncommitted operations may double the size: the
-   * clients that wait for them have only seen an offset before them, which the window must still
-   * cover.
+   * the window, so a small change is ignored. The window grows by the number of uncommitted
+   * operations, up to twice its share. A retry can be judged only if the window reaches back to a
+   * high watermark that its client knew before the first attempt, and that high watermark lies
+   * before all uncommitted operations.
    */
   void fitWindow(ReplicaOptions options, NodeBudget.Account account) {
     int share = account.windowOperations(options.retryWindowOperations());

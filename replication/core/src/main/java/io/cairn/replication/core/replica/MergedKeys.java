@@ -13,6 +13,11 @@ import java.util.List;
 /**
  * The keys that a shard got through merges, directly or by way of other shards. Its log lacks the
  * changes made to them before the merge.
+ *
+ * <p>The leader sometimes concludes from its log that something has not happened since an offset:
+ * that no earlier attempt of a write was applied, or that no newer write has changed the key of a
+ * write that a failover truncated. For a key that came in a merge after that offset, the log proves
+ * nothing, so the leader asks here first.
  */
 final class MergedKeys {
 
@@ -34,10 +39,14 @@ final class MergedKeys {
       if (merged.into() == context.shard()) {
         add(context, startOf(context, merged.sinceEpoch()), keys);
       } else if (own.overlaps(keys)) {
-        add(context, merged.endOffset(), keys); // the offsets of a key rise from shard to shard
+        // The keys were merged into another shard, and came here by later splits or merges. A key's
+        // offsets rise from shard to shard, so the end of the merged shard's log applies here too.
+        add(context, merged.endOffset(), keys);
       }
     }
-    if (metadata.former().mayHaveForgotten()) { // then any key may have come with a merge
+    // The metadata lists only the most recent merges. If it may have dropped some, any key may have
+    // come with this shard's last merge, or with a merge before the split that made this shard.
+    if (metadata.former().mayHaveForgotten()) {
       ShardKeys keys = agreed.keys();
       if (keys.mergedEpoch() > 0) {
         add(context, startOf(context, keys.mergedEpoch()), own);
@@ -48,7 +57,11 @@ final class MergedKeys {
     completeOffset = all.stream().mapToLong(Since::offset).max().orElse(0);
   }
 
-  /** The log may end before the offset if its leader was forced. No client could then see it. */
+  /**
+   * Notes that the shard has had these keys from this offset on. If an operator has forced the
+   * election of a leader that lacked records, the log may end before the offset. The log end is
+   * then used instead, because no client could see a higher offset in this log.
+   */
   private void add(ReplicaContext context, long offset, KeySelection keys) {
     all.add(new Since(Math.min(offset, context.status().logEndOffset()), keys));
   }

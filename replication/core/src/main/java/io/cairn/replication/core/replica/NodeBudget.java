@@ -8,9 +8,11 @@ import java.util.function.LongSupplier;
  * The memory budget that all replicas of a node share, in addition to the limits in each replica's
  * {@link ReplicaOptions}. The rules are in docs/internals/replica-protocol.md. Thread-safe.
  *
- * <p>It limits the heap of the writes that are not in a store yet, and divides the memory for retry
- * windows among the replicas. Each replica opens an {@link Account}, reports its usage there, and
- * asks the account before it takes more writes.
+ * <p>It limits the heap of the <i>pending</i> writes, those that are not in a store yet. It also
+ * divides the memory for <i>retry windows</i> among the replicas: each replica remembers the ids of
+ * its most recent writes to recognise retries, and keeps their log records to rebuild those ids
+ * after a restart. Each replica opens an {@link Account}, reports its usage there, and asks the
+ * account before it takes more writes.
  */
 public final class NodeBudget {
   /**
@@ -19,7 +21,10 @@ public final class NodeBudget {
    */
   public static final int WINDOW_ENTRY_BYTES = 80;
 
-  /** A retry window keeps at least this many operations, unless memory is short. */
+  /**
+   * Each retry window may have this many operations, however idle its shard is, unless memory is
+   * short or its own maximum is lower.
+   */
   private static final int AMPLE_WINDOW = 10_000;
 
   private static final long MIN_IN_FLIGHT_BYTES = 1 << 20;
@@ -46,12 +51,21 @@ public final class NodeBudget {
   }
 
   private final Limits limits;
+
+  /**
+   * Divides a limit among the replicas: one half equally, and the other half by their recent work.
+   */
   private final ShardQuotas shares = new ShardQuotas();
+
   private final AtomicLong usedBytes;
   private final LongSupplier roomBytes;
   private final long replicationBytes;
 
-  /** The part of {@link #usedBytes} that is freed only by appending it to a log again. */
+  /**
+   * The part of {@link #usedBytes} that holds writes which a failover has truncated (<i>cut
+   * off</i>) from the logs, until they are offered to the new leaders. It is freed only by
+   * appending these writes to a log again, so it must not stop a follower from appending.
+   */
   private final AtomicLong allCutOffBytes = new AtomicLong();
 
   public NodeBudget(Limits limits) {
@@ -81,7 +95,10 @@ public final class NodeBudget {
     return Math.min(limits.followerBytes, roomBytes.getAsLong() + replicationBytes);
   }
 
-  /** See {@link ShardQuotas#expect}. */
+  /**
+   * Divides the limits as if at least this many replicas were open, so that the first ones to open
+   * leave enough for the rest.
+   */
   public void expect(int replicas) {
     shares.expect(replicas);
   }
@@ -103,7 +120,9 @@ public final class NodeBudget {
     /** The heap of pending writes that this account has added to the node's counter. */
     private long reportedBytes;
 
+    /** This account's part of {@code allCutOffBytes}. */
     private long cutOffBytes;
+
     private boolean closed;
 
     private Account() {}
@@ -147,6 +166,10 @@ public final class NodeBudget {
      * True if a follower may append a record, or if a leader may accept writes that no client waits
      * for.
      *
+     * <p>A replica whose pending records are all uncommitted cannot free memory without the help of
+     * other nodes, so it gets the higher limit of followers. A replica that only waits for its
+     * store is held to the limit of leaders, with a smaller reserve.
+     *
      * @param waitsForStore true if it has committed records, so that it frees memory without help
      */
     boolean mayFollow(long ownBytes, boolean waitsForStore) {
@@ -159,9 +182,14 @@ public final class NodeBudget {
     }
 
     /**
-     * True if a replica may use more memory. It takes at most twice what it leaves free, so that a
-     * stuck one does not starve the others. The reserve is only for replicas that have less than an
-     * equal part of it.
+     * True if a replica may use more memory. A replica takes at most twice what it leaves free
+     * beyond the reserve, so that a stuck replica does not starve the others. For example, with a
+     * limit of 100 MB and a reserve of 25 MB, a stuck leader among idle shards stops at 50 MB.
+     *
+     * <p>A replica may use the reserve too while it has no more than an equal part of it, or if it
+     * is the node's only replica.
+     *
+     * @param freeBytes what the node has left below its limit, including the reserve
      */
     private boolean mayGrow(long ownBytes, long freeBytes, long reserveBytes) {
       return freeBytes >= 0
@@ -181,7 +209,11 @@ public final class NodeBudget {
       share.onTick(newOperations);
     }
 
-    /** Returns this replica's share of the operations in retry windows, up to the given maximum. */
+    /**
+     * Returns this replica's share of the operations in retry windows, up to the given maximum. The
+     * total to divide allows twice {@code AMPLE_WINDOW} for each replica, because only half of it
+     * is divided equally.
+     */
     int windowOperations(int most) {
       long wanted = Math.max(most, 2L * AMPLE_WINDOW * shares.count());
       return (int) Math.max(1, Math.min(most, share.of(Math.min(wanted, limits.windowOperations))));

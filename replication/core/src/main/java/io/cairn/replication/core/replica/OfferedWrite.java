@@ -9,7 +9,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A write that was cut off from a replica's log and is offered to the leader.
+ * A write that a failover has truncated (<i>cut off</i>) from a replica's log. The replica
+ * <i>offers</i> it to the new leader, which writes it again unless its key has a newer value.
+ * Usually it is an EVENTUAL write, which the old leader may have acknowledged before any follower
+ * had it.
  *
  * @param epoch the epoch of its record
  * @param offset its offset in the log from which it was cut off
@@ -33,8 +36,9 @@ public record OfferedWrite(long epoch, long offset, byte[] operation) {
   }
 
   /**
-   * Wraps this write in a record of its own, so that it has a checksum when it is sent or stored.
-   * No record ends within a transaction, so a no-op stands for the next operation.
+   * Wraps this write in a record of its own, so that it has a checksum when it is sent or stored. A
+   * record must not end in the middle of a transaction. So if the write {@link #isJoined} to a next
+   * one, a no-op is added in place of that next write.
    */
   public LogRecord toRecord() {
     List<byte[]> operations =
@@ -51,7 +55,10 @@ public record OfferedWrite(long epoch, long offset, byte[] operation) {
     return Operation.isJoined(operation);
   }
 
-  /** True unless the write is EVENTUAL. Only then may it have depended on the value of its key. */
+  /**
+   * True unless the write is EVENTUAL, which its operation records with the flag <i>offerable</i>.
+   * Only a STRONG write may have depended on the value of its key.
+   */
   boolean isStrong() {
     return !Operation.isOfferable(operation);
   }

@@ -25,8 +25,9 @@ public sealed interface PeerMessage {
   /**
    * A follower asks up to where its log is the same as the leader's.
    *
-   * @param number the sequence number of this Join. Only the answer to the newest Join is used: an
-   *     older answer could cut off what the follower has acknowledged since.
+   * @param number the sequence number of this Join. The follower ignores the answer if its log or
+   *     its leader has changed since this Join, because that answer could cut off what the follower
+   *     has acknowledged since.
    * @param highWatermark the follower's high watermark. If the logs differ below it, the leader
    *     lacks something that was committed.
    * @param metadataVersion the newest version of the cluster metadata that the follower knows. An

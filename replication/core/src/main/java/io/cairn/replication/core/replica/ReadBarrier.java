@@ -5,12 +5,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A read that must wait before it may answer. Each barrier waits until it is certain that no other
- * replica led when it came, so the read is linearizable.
+ * replica led when it came, so the read is linearizable. The leader normally learns that from a
+ * heartbeat <i>round</i>: a numbered message that begins after the read came, and that all in-sync
+ * replicas acknowledge.
+ *
+ * <p>The kinds PAUSE and RESUME are not reads of keys. They are the two steps of a <i>cut</i>,
+ * which finds the log ends of several shards at one instant, for a backup or a snapshot read. Each
+ * parameter below names the kinds that use it.
  *
  * @param kind what else the barrier waits for
  * @param epoch COMMITTED: the {@link ReplicaStatus#epoch} from before the read looked up its keys.
- *     In a newer epoch, what the read saw may have been cut off, and another operation may have its
- *     offset.
+ *     In a newer epoch, what the read saw may have been truncated from the log, and another
+ *     operation may have its offset.
  * @param round COMMITTED: the {@link ReplicaStatus#round} from when the read came, so that any
  *     later round serves it. {@link #NOW} if it comes with this barrier.
  * @param offset COMMITTED: the newest offset that the read saw in the pending tail, or {@link

@@ -8,17 +8,19 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A read that any replica may answer, because it has everything that the client has seen before. It
- * returns only what is committed. So a client's reads never go back in time, whichever nodes
- * answer.
+ * A read that any replica may answer, provided that the replica has everything that the client has
+ * seen before. The read returns only what is committed. So a client's reads never go back in time,
+ * whichever nodes answer.
  *
- * <p>The offset that the client has seen proves that everything below it is committed, even if the
- * replica does not know that yet. So a follower need not wait for its leader's high watermark.
+ * <p>The client sends a <i>bound</i> for the keys that it reads: the shard, epoch and high
+ * watermark of the newest answer that it has had. That offset proves that everything below it is
+ * committed, even if the replica does not know that yet. So a follower need not wait for its
+ * leader's high watermark.
  *
- * <p>Without synchronized clocks, a replica cannot compute how old its data is. So it sends its own
- * clock's time with each acknowledgement. The leader echoes that time once it is sure that it still
- * led then. The high watermark in that message covers everything that was committed by the echoed
- * time.
+ * <p>A read may also limit how old its data is. Without synchronized clocks, a follower cannot
+ * compute that age from the leader's times. So it sends its own clock's time with each
+ * acknowledgement. The leader echoes that time once it is sure that it still led then. The high
+ * watermark in that message covers everything that was committed by the echoed time.
  *
  * <p>A read begins here, then looks into the pending tail and the store, and then asks {@link
  * #mayAnswer}. If that says no, the leader can still answer it like a STRONG read.
@@ -36,8 +38,11 @@ public record SessionRead(long committedEndOffset, boolean isFresh) {
    * Begins a read. Returns null if the replica lacks something that the client has seen; the caller
    * must then ask the leader.
    *
-   * <p>A bound of another shard proves nothing about this log. But the versions of a key only grow.
-   * So a replica that has the keys, and has committed up to that offset, has all that was seen.
+   * <p>The client may have seen the keys in another shard, before a split or merge. Such a bound
+   * does not prove that this log is committed up to its offset. But a key's versions, which are log
+   * offsets, keep growing when it moves to another shard. So a replica that has the keys, and is
+   * known to have committed up to that offset, has all that was seen. Otherwise the read is not
+   * {@code isFresh}.
    *
    * @param seen the client's bounds for the keys that it reads from this shard
    */
@@ -79,8 +84,9 @@ public record SessionRead(long committedEndOffset, boolean isFresh) {
     boolean fresh =
         maxStalenessNanos == ANY_AGE || status.isFresh(maxStalenessNanos, clock.getAsLong());
     // A log with a record of seenEpoch or later has all that earlier epochs committed. Read the
-    // epoch first: when the log is cut and appended to again, its end decreases before its epoch
-    // increases.
+    // epoch before the log end, because the replica may be truncating its log and appending to it
+    // meanwhile. Its end falls before its epoch rises, so this order never pairs the new epoch with
+    // the end from before the truncation.
     if (status.logEpoch() < seenEpoch) {
       return null;
     }
@@ -104,8 +110,12 @@ public record SessionRead(long committedEndOffset, boolean isFresh) {
   }
 
   /**
-   * True if the store alone has everything that a scan must see. The client's own transaction over
-   * several shards may be written here after the offset that the client has seen.
+   * True if the store alone, without the pending tail, has everything that a scan must see: all
+   * that the client has seen, or with a staleness limit, all that is known to be committed.
+   *
+   * <p>No transaction over several shards may be open here either, or have ended in a record that
+   * the store lacks. It could be the client's own, whose writes in this shard may lie after the
+   * offset that the client has seen.
    */
   public boolean isInStore(
       ReplicaStatus status,

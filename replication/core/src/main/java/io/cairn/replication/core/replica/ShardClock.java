@@ -9,17 +9,20 @@ import org.jspecify.annotations.Nullable;
  * replica hides {@linkplain ExpiryHorizon overdue} keys from reads. It runs like the leader's
  * monotonic clock, so setting a wall clock changes nothing.
  *
- * <p>Each Append carries the time to the followers, and a new leader continues from the last time
- * it received. That time lags by the message's delay. So after a failover keys live that much
- * longer, and never shorter. The new shard of a split inherits the running clock.
+ * <p>Each of the leader's Append messages carries the time to the followers, and a new leader
+ * continues from the last time it received. That time lags by the message's delay. So after a
+ * failover keys live that much longer, and never shorter. The new shard of a split inherits the
+ * running clock.
  *
  * <p>A replica that has just been opened can only guess: it takes the newest {@link Mark} in the
- * log, plus the wall time that has passed since. Both wall times are those of most nodes, not of
- * one. No key expires by a guess. If such a replica leads, it takes the time from a follower whose
- * clock still runs. Only if none joins before the epoch is open does the guess become the time.
+ * log, plus the wall time that has passed since. The mark's wall time and the present one are both
+ * the median of the nodes' clocks, so a single wrong clock does not spoil the guess. No key expires
+ * by a guess. If such a replica leads, it takes the time from a follower whose clock still runs.
+ * The guess becomes the time only if no such follower joins before the epoch's first record is
+ * applied.
  *
- * <p>Each epoch begins with a mark, because the time may have gone back a little. The {@linkplain
- * ExpirySweep sweep} adds others.
+ * <p>Each epoch begins with a mark, because the failover may have set the time back a little. The
+ * {@linkplain ExpirySweep sweep} adds others.
  *
  * <p>Only the thread that calls {@link Replica#step} sets it. Any thread may read it.
  */
@@ -53,10 +56,16 @@ public final class ShardClock {
 
   private volatile boolean isGuess = true;
 
-  /** The time that another replica has sent since the last tick; 0 for none. */
+  /**
+   * The time that another replica has sent since the last tick; 0 for none. The next tick sets this
+   * clock to it.
+   */
   private long heardMillis;
 
-  /** When {@link #heardMillis} arrived; or UNTIMED. */
+  /**
+   * When {@link #heardMillis} arrived, on the monotonic clock. UNTIMED if that is unknown; it then
+   * counts as arriving at the next tick.
+   */
   private long heardNanos = UNTIMED;
 
   /**
@@ -138,8 +147,9 @@ public final class ShardClock {
   }
 
   /**
-   * Replaces a leader's guess by the time of a follower, unless that is 0. The clock never jumps
-   * ahead for it, because keys may have been put by the guess.
+   * Replaces a leader's guess by the time of a follower, unless that is 0. The clock may go back
+   * for it, though not below the last mark. It never jumps ahead, because keys may already have got
+   * their expiry times from the guess, and would expire early.
    */
   void onFollowerTime(long millis) {
     if (isGuess && millis != 0) {
@@ -201,7 +211,9 @@ public final class ShardClock {
   }
 
   /**
-   * Lowers a guess that {@link #begin} took from a wall time which other nodes have outvoted since.
+   * Guesses again with the current wall time, if the clock is still a guess and the new guess is
+   * earlier. {@link #begin} may have used a wall time that was ahead, before enough other nodes had
+   * reported their clocks to correct it.
    */
   void maybeGuessAgain(long wallMillis, long nanos) {
     long millis = mark.millis + Math.max(0, wallMillis - mark.wallMillis);

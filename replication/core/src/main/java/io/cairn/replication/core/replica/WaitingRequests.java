@@ -9,19 +9,24 @@ import java.util.function.Consumer;
 import java.util.function.LongFunction;
 
 /**
- * The writes and reads that a leader has accepted and not answered yet. They are answered when
+ * The writes and reads that a leader has accepted and not answered yet. Each waits for an offset:
  *
- * <pre>
- *   EVENTUAL write   its offset is below the leader's durable end
- *   STRONG write     its offset is below the high watermark; while the store lags, the applied
- *   offset COMMITTED read   its offset is below the high watermark APPLIED read     everything is
- *   applied that was in the log when it came
- * </pre>
+ * <ul>
+ *   <li>An EVENTUAL write is answered when its offset is below the leader's durable end.
+ *   <li>A STRONG write is answered when its offset is below the high watermark. While the store
+ *       lags far behind, the write must also be applied, which slows its client down.
+ *   <li>A COMMITTED read, which has already looked up its keys, is answered when the newest offset
+ *       that it saw is below the high watermark.
+ *   <li>An APPLIED read, which will look only at the store, is answered when everything is applied
+ *       that was in the log when the read came.
+ * </ul>
  *
- * Before that, a read may have to wait for a heartbeat round ({@link LeaderReads}).
+ * <p>Before that, a read may have to wait for a heartbeat round, by which the leader checks that it
+ * still leads ({@link LeaderReads}). Until then the read is <i>unconfirmed</i>.
  *
  * <p>Most requests come in the order of their offsets, and then waiting allocates nothing. A retry
- * comes late, because it has the offset of the first attempt. COMMITTED reads may come late, too.
+ * is out of that order, because it has the offset of the first attempt, and a COMMITTED read may be
+ * out of order too. Both wait in priority queues.
  */
 final class WaitingRequests {
 

@@ -17,13 +17,17 @@ import io.cairn.replication.metadata.v1.Node;
 import io.cairn.replication.metadata.v1.Shard;
 
 /**
- * Judges the changes that release 0.1 left in the quorum's log as that release did.
+ * Applies the metadata changes that release 0.1 left in the quorum's Raft log by the rules of that
+ * release, which accepted or refused some changes differently than later ones do.
  *
  * <p>The log has changes, not their results, and each member replays it from its own last snapshot.
  * Under other rules the members would differ from each other, or agree on leaders and in-sync
- * replicas that never existed. Release 0.1 is older than the feature levels, so no level tells its
- * changes apart. But its nodes named no release: its rules hold until a node registers that names
- * one.
+ * replicas that never existed.
+ *
+ * <p>Later releases tie each set of rules to a <i>feature level</i>, a number in the metadata that
+ * begins at 1. Release 0.1 is older than the feature levels, so no level tells its changes apart.
+ * But its nodes did not name their release when they registered, so they appear as {@code
+ * Release.UNKNOWN}. Its rules hold until a node registers that names a release.
  */
 public final class FirstRules {
   private FirstRules() {}
@@ -44,8 +48,10 @@ public final class FirstRules {
   }
 
   /**
-   * True if release 0.2, the only one that knows just level 1, took this log over. It judged all of
-   * it by the rules of level 1, and its own changes build on that result.
+   * True if release 0.2 was the next to run on this log, in which case the rules of release 0.1
+   * must not be used. Release 0.2 replayed the whole log by the rules of level 1, and its own
+   * changes build on that result. It is the only release whose newest level is 1, so the first
+   * registration that names a release tells whether it was 0.2.
    */
   public static boolean wereOverruled(Iterable<MetadataChange> log) {
     for (MetadataChange change : log) {
@@ -56,7 +62,13 @@ public final class FirstRules {
     return false;
   }
 
+  /**
+   * Returns the result that release 0.1 gave. It applies the current code to metadata in which the
+   * later checks cannot object, and then removes what that release did not record.
+   */
   private static ChangeResult judge(ClusterMetadata before, MetadataChange change) {
+    // A second shard without a first key means that the keys were spread by their hashes, which no
+    // later release can run on.
     if (change instanceof CreateShard create
         && create.shard() > 0
         && create.start().equals(Key.EMPTY)) {
@@ -73,7 +85,10 @@ public final class FirstRules {
     return new Applied(after.version() == before.version() ? before : withoutLaterFields(after));
   }
 
-  /** That release counted the starts of a node. */
+  /**
+   * True if the same data directory has already registered with a higher incarnation. In release
+   * 0.1 the incarnation counted a node's starts, so a lower one meant an old copy of the directory.
+   */
   private static boolean isEarlierStart(ClusterMetadata before, Register register) {
     NodeMetadata known = before.nodes().get(register.process().nodeId());
     return known != null
@@ -82,8 +97,10 @@ public final class FirstRules {
   }
 
   /**
-   * Returns metadata on which level 1 decides as that release did. A restarted replica could lead
-   * at once, and a process could displace one that ran at another address.
+   * Returns metadata on which the rules of level 1 decide as release 0.1 did. That release lacked
+   * two checks. A restarted replica could lead at once, without being verified by a leader first,
+   * so every shard is marked as verified. And a process could displace one that ran at another
+   * address, so a node that registers is given its new addresses beforehand.
    */
   private static ClusterMetadata withoutLaterObstacles(
       ClusterMetadata metadata, MetadataChange change) {

@@ -26,6 +26,12 @@ import org.jspecify.annotations.Nullable;
  * read by other threads. Answers are handled on the connection's event loop: a hand-over to a pool
  * would cut the throughput to a fifth.
  *
+ * <p>An attempt normally ends after a timeout, and the next one follows. But a slow node is not a
+ * dead one: while the connection shows signs of life, a write keeps waiting. A <i>patient</i> call
+ * waits even if the node is silent. The client tracks such attempts ({@code client.waiting()}), and
+ * ends them if another node takes over the shard, or if a silent node can be reached by a
+ * <i>detour</i>, through another node that forwards the request.
+ *
  * @param <Q> request
  * @param <A> answer of the node
  * @param <R> result for the user
@@ -49,6 +55,8 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
   private long deadlineNanos;
 
   private int attempts;
+
+  /** The number of attempts that have timed out. Later attempts get more time. */
   private int timeouts;
 
   /** True if an attempt may have been applied, or may still be. Always false for a read. */
@@ -69,14 +77,22 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
   /** True if the call belongs to a bulk write, whose window limits it instead of the client. */
   private boolean isPart;
 
-  /** True if the caller can write the keys one by one, instead of waiting until none is locked. */
+  /**
+   * True for a batch of a bulk write whose caller can send the keys one by one. If a cross-shard
+   * transaction has locked one of its keys, the call fails at once instead of retrying until none
+   * is locked, unless it may have been applied.
+   */
   private boolean isDivisible;
 
   private @Nullable FailureStatus lastFailure;
   private @Nullable Node answeredBy;
   private Failure failedFor = Failure.INTERNAL;
 
-  /** The budget of the node that last refused this call as overloaded. */
+  /**
+   * The retry budget of the node that last refused this call as overloaded. If the call fails for
+   * good from overload or a timeout, that is charged to the budget. A spent budget slows the
+   * retries of all calls to that node.
+   */
   private @Nullable RetryBudget budget;
 
   /** The attempt under way; null between attempts. */
@@ -132,6 +148,7 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
     begin();
   }
 
+  /** Gives back the call's slot in the client's limit of outstanding calls. */
   private void leave() {
     if (!isPart) {
       client.leave(route.isReplicaRead());
@@ -217,7 +234,11 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
     }
   }
 
-  /** A clear that is lost on a dead connection cannot be sent again, so a probe goes first. */
+  /**
+   * Checks that a quiet connection is alive before it sends a write without a write id, such as a
+   * clear. If such a write were lost on a dead connection, its outcome would be unknown, and it
+   * could not be sent again.
+   */
   private void probeAndSendTo(Node node) {
     Probe.send(
         node,
@@ -298,14 +319,18 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
     return attempts >= client.options().maxAttempts() ? timeoutNanos() : leftNanos();
   }
 
-  /** True for a write to a shard, which times out only if its connection is silent. */
+  /**
+   * True for a write to a shard. Its attempt keeps waiting while the node's connection shows signs
+   * of life, and times out only if the connection is silent.
+   */
   boolean waitsAtLiveNode() {
     return rpc.retryRule().isWrite() && route.isToLeader();
   }
 
   /**
    * Called when an unanswered attempt reaches its deadline. Returns how much longer it should wait
-   * before it calls this again; not positive if it should time out.
+   * before it calls this again; not positive if it should time out. An attempt at a leader is
+   * tracked from now on, so that it ends if another node takes over the shard.
    */
   long patienceNanos(
       Exchange slow, Node node, ConnectionLiveness liveness, long sentNanos, long timeoutNanos) {
@@ -331,6 +356,7 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
     }
     boolean description = rpc.retryRule() == RetryRule.ANY_NODE;
     ResponseHeader header = rpc.header().apply(answer);
+    // An answer from a node of another cluster is ignored, and counts as a failed attempt.
     if (!client.cluster().accepts(header, node, description)
         || (answer instanceof DescribeResponse map && !client.cluster().accepts(map, node))) {
       maybeApplied |= rpc.retryRule().isWrite();
@@ -456,6 +482,8 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
     }
     long pauseNanos = route.pauseNanos(node, failure);
     if (!isWithinBudget) {
+      // The node is overloaded and its retry budget is spent. Pause for a second or two. If the
+      // call has too little time for that, the pause is not positive, and the call fails below.
       pauseNanos = RetryBudget.slowPauseNanos(deadlineNanos - startNanos, client.random());
       pauseNanos = Math.min(pauseNanos, leftNanos() - LAST_ATTEMPT_NANOS);
     } else if (route.awaitsLeader() && leftNanos() > 2 * LAST_ATTEMPT_NANOS) {
@@ -468,7 +496,10 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
     }
   }
 
-  /** Urgent calls need no budget: they are few, and a lock is lost without them. */
+  /**
+   * False if the node has refused the call as overloaded and its retry budget is spent. Urgent
+   * calls need no budget: they are few, and a lock is lost without them.
+   */
   private boolean isWithinBudget(@Nullable Node node, FailureStatus failure) {
     if (node == null || isUrgent || failure.failure() != Failure.OVERLOADED) {
       return true;
@@ -477,7 +508,16 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
     return budget.onRefusal(client.timer().nanoTime());
   }
 
-  /** True if another attempt is safe and within the limit of attempts. */
+  /**
+   * True if another attempt is safe and within the limit of attempts. Some failures are left to the
+   * caller, which can do better than repeat the same request.
+   *
+   * <p>A read of several shards that now have different leaders <i>falls apart</i>, and is sent
+   * again shard by shard. A divisible batch is sent again key by key. The <i>last hop</i> of a call
+   * that was already forwarded once gives up on an unreachable node, because the first hop has
+   * other paths. And only the original caller can renew a forwarded write id whose offset is too
+   * old.
+   */
   private boolean mayRetry(FailureStatus failure) {
     return attempts < client.options().maxAttempts()
         && !route.fallsApart(failure)
@@ -489,6 +529,8 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
 
   /** Makes the next attempt: the pause has ended, or there is no reason to wait any longer. */
   void retry() {
+    // A write id carries the newest log offset that the client has seen of the shard. If the leader
+    // has refused that offset as too old, the retry needs a newer one.
     boolean offsetRefused =
         lastFailure != null && lastFailure.failure() == Failure.SEEN_OFFSET_TOO_OLD;
     if (offsetRefused && write != null && route.forgetOffset(write.seenOffset())) {

@@ -14,6 +14,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state that all calls of a client share: its nodes, what it knows of the cluster, the calls
  * that wait for a retry, and the number of calls under way. Thread-safe.
+ *
+ * <p>A node uses this client too, as a {@code Relay}, to forward its callers' requests to other
+ * nodes. A relay has several <i>views</i> of one state. They share everything except {@link
+ * #principal}, the caller for whom they forward, and {@link #isLastHop()}.
  */
 public abstract class CallState {
 
@@ -29,6 +33,7 @@ public abstract class CallState {
       super(count, true);
     }
 
+    /** Takes a permit if one is free and no thread is already waiting for one. */
     boolean tryTake() {
       return !hasQueuedThreads() && tryAcquire();
     }
@@ -44,7 +49,11 @@ public abstract class CallState {
   private final Timer timer;
   private final DoubleSupplier random;
   private final long clientId;
+
+  /** The sequence number of the newest write. With the client id, it identifies that write. */
   private final AtomicLong lastSequence;
+
+  /** The slots for all calls except the reads that any replica answers. */
   private final Slots usualSlots;
 
   /**
@@ -88,7 +97,9 @@ public abstract class CallState {
     this.detours = new Detours(this);
   }
 
-  /** A view of a {@code Relay}'s state, whose calls name the caller for whom they are made. */
+  /**
+   * Creates a view of a {@code Relay}'s state, whose calls name the caller for whom they are made.
+   */
   protected CallState(CallState shared, String principal, boolean isLastHop) {
     this.isLastHop = isLastHop;
     this.principal = principal;
@@ -144,7 +155,7 @@ public abstract class CallState {
     if (!slots.tryTake()) {
       refusal = mayWait ? awaitSlot(slots) : tooMany();
       if (refusal != null) {
-        slots.take();
+        slots.take(); // a refused call leaves too, and so releases a permit
       }
     }
     return refusal == null && isClosed()
@@ -210,12 +221,19 @@ public abstract class CallState {
     return detours;
   }
 
-  /** True if another node has already forwarded the calls, so that they must take no detour. */
+  /**
+   * True if another node has already forwarded the calls to this one. They then go straight to
+   * their target and take no detour (see {@link #wayTo}), so that they are not passed on forever.
+   */
   public boolean isLastHop() {
     return isLastHop;
   }
 
-  /** Returns the node to call: this one, or another that forwards to it. */
+  /**
+   * Returns the node to which a request for {@code node} is sent. That is {@code node} itself,
+   * unless the cluster can reach it but this client cannot. The request then takes a <i>detour</i>:
+   * it goes to another node, which forwards it.
+   */
   public Node wayTo(Node node) {
     return isLastHop ? node : detours.to(node);
   }
@@ -224,7 +242,10 @@ public abstract class CallState {
     return callbacks;
   }
 
-  /** Empty unless a node forwards the calls of somebody else. */
+  /**
+   * Returns the encoded identity of the caller whose calls a node forwards through this view. The
+   * receiver checks the permissions of that caller. Empty if the client calls on its own behalf.
+   */
   public String principal() {
     return principal;
   }

@@ -7,11 +7,20 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Tracks whether a connection is alive, to tell a slow node from a broken network path. If the
- * connection is quiet while calls wait, it gets a {@link Probe}. If it stays silent, a firewall may
- * have dropped it, so later calls get a new one. gRPC's keepalive would need 15 s to notice that.
+ * connection is quiet while calls wait, it gets a {@link Probe}, a small request that the node
+ * answers from memory. If it stays silent, a firewall may have dropped it, so later calls get a new
+ * one. gRPC's keepalive would need 15 s to notice that.
  *
- * <p>A connection is <i>heard</i> whenever an answer arrives on it. {@link Node#pulse} returns the
- * instance for a node's current connection. Thread-safe.
+ * <p>A connection is <i>heard</i> whenever an answer arrives on it, and its <i>silence</i> is the
+ * time since then. It is <i>quiet</i> after 250 ms of silence. It is <i>beating</i>, as a pulse is,
+ * until the silence reaches 900 ms: waiting writes keep probing a quiet connection, so a healthy
+ * one is heard sooner even if the writes themselves are slow.
+ *
+ * <p>Some nodes <i>forward</i>: the client asks them to pass its calls on to the leaders. Such a
+ * node is of no use while it is cut off from its cluster, however promptly it answers ({@link
+ * #isDeadEnd}).
+ *
+ * <p>{@link Node#pulse} returns the instance for a node's current connection. Thread-safe.
  */
 public final class ConnectionLiveness {
   /** A connection that was heard within this time needs no probe. */
@@ -20,6 +29,7 @@ public final class ConnectionLiveness {
   /** A healthy connection on which writes wait is heard more often than this. */
   private static final long BEAT_NANOS = TimeUnit.MILLISECONDS.toNanos(900);
 
+  /** The timeout of a probe on a connection that has been heard before, without the slack. */
   private static final long PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(1500);
 
   /** The time for a first answer, which follows the handshakes of TCP and TLS. */
@@ -28,7 +38,7 @@ public final class ConnectionLiveness {
   /** The most extra time that a slow link gets. See {@link #slackNanos}. */
   private static final long MAX_SLACK_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-  /** The result of a probe counts for this long. */
+  /** How long a probe's results, the round trip and {@link #isInCluster}, remain in use. */
   private static final long MEMORY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /** The assumed time to upload a byte, which is that of a link of 5 Mbit/s. */
@@ -37,8 +47,14 @@ public final class ConnectionLiveness {
   private final Node node;
   private final long createdNanos = System.nanoTime();
   private final AtomicBoolean isProbing = new AtomicBoolean();
+
+  /** When the connection was last heard. It starts a day in the past, which stands for never. */
   private volatile long heardNanos = createdNanos - TimeUnit.DAYS.toNanos(1);
+
+  /** When a probe was last answered. */
   private volatile long probedNanos = heardNanos;
+
+  /** The time that the last answered probe took. */
   private volatile long roundTripNanos;
 
   /** True if the last probe found the node in contact with its cluster. */
@@ -98,9 +114,16 @@ public final class ConnectionLiveness {
 
   /**
    * Returns how much longer an unanswered attempt should wait before it calls this again; not
-   * positive if the connection has been silent for the attempt's timeout.
+   * positive if the attempt should time out. The result is at most {@link #QUIET_NANOS}, and each
+   * call probes the connection if that is due.
    *
-   * @param isUrgent true if an early retry does less harm than a late one
+   * <p>Only silence counts against the attempt's timeout. With a timeout of 1 s, for example, an
+   * attempt that has waited for 3 s goes on waiting if the node answered a probe 200 ms ago. At a
+   * dead end the whole wait counts, because that node's answers do not mean that the attempt can
+   * succeed.
+   *
+   * @param isUrgent true if an early retry does less harm than a late one, so that the attempt gets
+   *     no slack
    */
   long patienceNanos(long sentNanos, long timeoutNanos, boolean isUrgent) {
     check();
@@ -110,7 +133,10 @@ public final class ConnectionLiveness {
     return Math.min(allowedNanos - silentNanos, QUIET_NANOS);
   }
 
-  /** Returns the silence that a long link, or large requests ahead of a probe, would explain. */
+  /**
+   * Returns the <i>slack</i>: the extra silence that a healthy connection may have. It allows for
+   * two round trips of a long link, and for uploading the large requests that are ahead of a probe.
+   */
   private long slackNanos() {
     long linkNanos = System.nanoTime() - probedNanos < MEMORY_NANOS ? 2 * roundTripNanos : 0;
     return Math.min(MAX_SLACK_NANOS, linkNanos + node.uploadingBytes() * NANOS_PER_BYTE);

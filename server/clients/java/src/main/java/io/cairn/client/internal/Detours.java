@@ -17,18 +17,26 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Detours lead only to nodes that a controller counts as alive. A write that is forwarded to a
  * dead node would end with an unknown outcome, whereas a refused connection proves that it was not
- * applied. The forwarding node need not count as alive, because it may be listed as failed although
- * it still runs ({@link ShardMap#standsAside}).
+ * applied. The forwarding node need not count as alive, because a node with a bad link or disk is
+ * listed as failed although it still runs ({@link ShardMap#standsAside}).
  *
- * <p>A member of the cluster takes detours too, as the {@linkplain CallState#isLastHop last hop}.
+ * <p>A client that runs inside a node takes detours too. It marks such calls as being on their
+ * {@linkplain CallState#isLastHop last hop}, so that the forwarding node takes no further detour.
+ *
+ * <p>A node is <i>lost</i> when a call finds it unreachable, silent, or unable to serve any shard.
+ * Its <i>outage</i> lasts from then until it answers again. Once the outage has lasted for a
+ * second, the node is <i>cut off</i> from this client.
  */
 public final class Detours {
+  /** How long a lost node must stay silent to count as cut off; also the period of its probes. */
   private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** A node for which there was no call for this long is no longer probed. */
+  /** An outage is forgotten, and its node no longer probed, after this time without a detour. */
   private static final long UNUSED_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private final CallState client;
+
+  /** The current outage of each lost node. */
   private final Map<Node, Outage> outages = new ConcurrentHashMap<>();
 
   Detours(CallState client) {
@@ -36,9 +44,11 @@ public final class Detours {
   }
 
   /**
-   * Learns from a failed attempt of a call or a scan. An answer that names the called address as
-   * the leader's comes from another node, which has got the leader's former IP address. That counts
-   * as a loss too, because a cache may keep the address for a while.
+   * Learns from a failed attempt of a call or a scan.
+   *
+   * <p>The node also counts as lost if the answer redirects the call to the very address that was
+   * called. The leader's host name then still resolves to its former IP address, which another node
+   * has taken over and answers at. A DNS cache may keep that stale address for a while.
    */
   void onFailure(Node node, FailureStatus failure) {
     if (Failures.isLost(failure)
@@ -51,10 +61,14 @@ public final class Detours {
     }
   }
 
-  /** Notes that a call found a node unreachable or silent. */
+  /**
+   * Notes that a call found a node unreachable or silent, and starts an outage unless the node has
+   * one. A node without a network address gets none, and neither does an endpoint that the user has
+   * named as the way to all nodes.
+   */
   public void onLost(Node node) {
     node.pulse().check();
-    Node origin = node.origin();
+    Node origin = node.origin(); // if the call took a detour, the node that was to forward it
     if (origin.hasForwarder() && !outages.containsKey(origin)) {
       Outage outage = new Outage(origin);
       if (outages.putIfAbsent(origin, outage) == null) {
@@ -97,13 +111,17 @@ public final class Detours {
   /** A node that has failed. It is probed at most once a second, until it answers. */
   private final class Outage {
     private final Node node;
+
+    /** When the outage began. */
     private final long lostNanos = client.timer().nanoTime();
+
+    /** When a call last asked for a detour to the node; at first, when the outage began. */
     private volatile long usedNanos = lostNanos;
 
     /** True once the node has been silent for long enough that its calls take a detour. */
     private volatile boolean isCutOff;
 
-    /** The nodes whose detours have failed, the most recent last. */
+    /** The nodes that have failed to forward calls in this outage, the most recent last. */
     private final List<Node> tried = new ArrayList<>(); // guarded by this
 
     /** The node that forwards the calls; null until one is chosen. */
@@ -114,8 +132,10 @@ public final class Detours {
     }
 
     /**
-     * Returns the node that forwards the calls; null if there is none. A new choice prefers nodes
-     * that were heard during this outage, and among them those that have not failed as a detour.
+     * Returns the node that forwards the calls; null if there is none. The choice stays until that
+     * node fails or is cut off itself. A new choice prefers, in this order: nodes that have
+     * answered during this outage; those that have not failed as a detour, or did so longest ago;
+     * those without an outage of their own; and those that the controller counts as alive.
      */
     synchronized @Nullable Node viaOrNull(ShardMap map) {
       if (via == null || isCutOff(via)) {
@@ -133,8 +153,9 @@ public final class Detours {
     }
 
     /**
-     * Finds out which other nodes answer, because a silent one costs seconds, whether it is asked
-     * for a detour or for a newer map.
+     * Probes the other nodes that have not answered since the outage began. The client needs to
+     * know which of them answer, because choosing a silent one would cost seconds, whether it is
+     * asked to forward calls or to send a newer shard map.
      */
     void probeOthers() {
       if (!client.isClosed() && equals(outages.get(node))) {
@@ -146,6 +167,7 @@ public final class Detours {
       }
     }
 
+    /** Stops forwarding through this node, if it is the chosen one. */
     synchronized void leave(Node failed) {
       if (failed.equals(via)) {
         tried.remove(failed);

@@ -15,8 +15,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens a client's channels. One thread serves them all, so that the calls that follow the answers
- * of one node reach the others in few messages.
+ * Opens a client's channels. One event loop serves them all, which helps batching: the loop reads
+ * the answers of all nodes first, and the new calls that those answers trigger then share a few
+ * messages.
+ *
+ * <p>A {@code Relay} is the client with which a node forwards requests to other nodes.
  */
 public final class Network implements AutoCloseable {
 
@@ -29,7 +32,10 @@ public final class Network implements AutoCloseable {
   /** The flow-control window of each stream of a {@code Relay}. */
   public static final int RELAY_WINDOW_BYTES = 1 << 20;
 
+  /** The client's own event loop; null if it uses a shared one. */
   private final @Nullable EventLoopGroup ownThread;
+
+  /** The loop that this client shares with others; null until a channel needs it. */
   private @Nullable SharedLoop shared; // guarded by this
   private boolean isOfRelay; // guarded by this
   private boolean isClosed; // guarded by this
@@ -49,7 +55,11 @@ public final class Network implements AutoCloseable {
     return new Network(new NioEventLoopGroup(1, new DefaultThreadFactory("cairn-client", true)));
   }
 
-  /** Makes later channels those of a {@code Relay}, with a fixed window and marked calls. */
+  /**
+   * Makes later channels those of a {@code Relay}. Their flow-control window is fixed, which bounds
+   * the unread bytes of each stream. Their calls carry a header which says that a node has passed
+   * them on, so that {@code cairn top} does not count them twice.
+   */
   public synchronized void setOfRelay(boolean ofRelay) {
     isOfRelay = ofRelay;
   }

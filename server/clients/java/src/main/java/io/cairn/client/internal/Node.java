@@ -27,17 +27,25 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node as the client sees it: one channel, and on it pipelined streams and gRPC calls. Channel
- * and stream are opened with the first request that needs them. A stream that broke is replaced
- * with the next request. Thread-safe.
+ * A node as the client sees it: one channel, which carries pipelined streams (long-lived calls with
+ * many requests each) and single gRPC calls. The channel and the streams are opened with the first
+ * request that needs them. A stream that broke is replaced with the next request. Thread-safe.
  *
- * <p>A node limits the calls on one connection, and a watch is a call that never ends. So watches
- * get half of that limit here. Further ones go through <i>siblings</i>: other instances for the
- * same address, which have their own connections. Calls that the node should pass on to other nodes
- * use yet another instance, its <i>forwarder</i>.
+ * <p>One server can be represented by several instances, each with a connection of its own. The
+ * shard map refers to the main instance, which creates and owns two other kinds.
  *
- * <p>The channel is replaced if it falls silent, if the node's name moves to another IP address, or
- * if a {@link HealthCheck} finds a healthier node behind the same address.
+ * <p><i>Siblings</i> carry watches. A node limits the calls on one connection, and a watch is a
+ * call that never ends. So watches get only half of that limit on the main connection, and further
+ * ones go through siblings.
+ *
+ * <p>The <i>forwarder</i> carries <i>detours</i>: calls for another node, which this client cannot
+ * reach, and which this server is asked to pass on. The main instance is the forwarder's
+ * <i>origin</i>.
+ *
+ * <p>The channel is replaced if it falls silent, or if the node's name moves to another IP address.
+ * If the address may be a load balancer's, a {@link HealthCheck} can also replace it: when the node
+ * cannot serve, the check opens a <i>trial</i> channel to the same address, which takes over if it
+ * has reached a healthy node.
  */
 public final class Node {
 
@@ -57,7 +65,10 @@ public final class Node {
   /** Null for a channel that the client has not made itself. */
   private final @Nullable NodeAddress address;
 
-  /** True if the node is asked to pass requests on, instead of naming the leader. */
+  /**
+   * True if the node is asked to pass requests on, instead of naming the leader. That holds for a
+   * forwarder, and for an endpoint that the user has named as the way to all nodes.
+   */
   private final boolean forwards;
 
   private final Timer timer;
@@ -74,7 +85,10 @@ public final class Node {
   /** The node whose {@link #forwarder} this is; otherwise this node itself. */
   private volatile Node origin = this;
 
-  /** True for a {@link #forwarder} that a member of the cluster calls. */
+  /**
+   * True for a {@link #forwarder} whose client runs inside a node of the cluster. Its calls have a
+   * header that forbids the receiver to take a further detour.
+   */
   private volatile boolean isLastHop;
 
   private volatile ConnectionLiveness liveness = new ConnectionLiveness(this);
@@ -85,9 +99,14 @@ public final class Node {
   private final @Nullable HealthCheck healthCheck;
 
   private final RetryBudget retryBudget = new RetryBudget();
+
+  /** The number of open watches on this instance's connection, without those of its siblings. */
   private final AtomicInteger watches = new AtomicInteger();
 
-  /** The former channels, while they finish their calls, and those on trial. */
+  /**
+   * The channels besides the current one that {@link #close} must end: former channels, while they
+   * finish their calls, and trial channels.
+   */
   private final List<ManagedChannel> replaced = new CopyOnWriteArrayList<>();
 
   private final Object streamLock = new Object();
@@ -95,12 +114,14 @@ public final class Node {
   /** True if the node has answered that it does not support pipelined streams. */
   private volatile boolean lacksPipelining;
 
+  /** The requests that are under way as single gRPC calls, or queued to be sent as such. */
   private final Set<SingleExchange<?, ?>> calls = ConcurrentHashMap.newKeySet();
   private final Deadlines deadlines = new Deadlines(() -> calls);
 
   /**
-   * The queues in which requests wait for room. Reads that any replica answers have their own,
-   * because calls that wait for a leader in vain fill the others.
+   * The queues in which requests wait until they may be sent: that of the pipelined stream, and
+   * that of the large requests, which go as single calls. Reads that any replica answers have a
+   * lane of their own, because calls that wait in vain for a leader can fill the usual lane.
    */
   private static final class Lane {
     final Uploads uploads = new Uploads();
@@ -164,6 +185,7 @@ public final class Node {
     return forwards;
   }
 
+  /** Returns the tracker that tells whether the current connection is alive. */
   public ConnectionLiveness pulse() {
     return liveness;
   }
@@ -204,7 +226,7 @@ public final class Node {
     return Objects.requireNonNullElse(forwarder, this);
   }
 
-  /** Returns the node that the shard map has for this one, which may be its {@link #forwarder}. */
+  /** Returns the main instance if this is a forwarder, and otherwise this instance itself. */
   Node origin() {
     return origin;
   }
@@ -218,7 +240,11 @@ public final class Node {
     return Stream.concat(siblings.stream(), Stream.ofNullable(forwarder));
   }
 
-  /** Returns the headers for a new call. A node in this process never forwards. */
+  /**
+   * Returns the headers for a new call. A node in this process never forwards.
+   *
+   * @param principal the caller on whose behalf a node makes the call; empty for the client itself
+   */
   public Metadata headers(String principal) {
     Metadata headers =
         embeddedId != 0
@@ -240,10 +266,14 @@ public final class Node {
   }
 
   /**
-   * Creates the {@link Exchange} for one request, which the caller has to start. The request goes
-   * by the node's stream if the stream takes it, otherwise by a gRPC call of its own. An urgent
-   * request overtakes the stream's queue in that way. For an embedded node, single calls are
-   * cheaper than a stream, and each thread does its own reads.
+   * Creates the {@link Exchange} for one request, which the caller has to start. The request
+   * normally goes by the node's stream.
+   *
+   * <p>It gets a gRPC call of its own if the stream does not take it, for example because it is too
+   * large. So does an urgent request, such as a lock's renewal, in order to overtake those that are
+   * queued for the stream. So does a request that needs a capability which the node at the stream's
+   * connection is not known to have. An embedded node gets only single calls: they are cheaper
+   * there than a stream, and each thread does its own reads.
    */
   <Q, A> Exchange exchange(
       boolean pipelining, Rpc<Q, A, ?> rpc, Q request, long timeoutNanos, Call<?, A, ?> caller) {
@@ -307,6 +337,7 @@ public final class Node {
     return opened;
   }
 
+  /** Notes that the node does not support pipelined streams, so that requests use single calls. */
   void onStreamUnknown() {
     lacksPipelining = true;
   }
@@ -416,8 +447,9 @@ public final class Node {
   }
 
   /**
-   * Looks the node's name up again because calls have waited long. The first lookup always replaces
-   * the channel, so it is skipped while the node still answers.
+   * Looks the node's name up again because calls have waited long. The first lookup has no earlier
+   * result to compare with, and so always replaces the channel. It is therefore skipped while the
+   * node still answers.
    */
   void onSlow() {
     if (!liveness.isBeating() || (address != null && address.wasLookedUp())) {
@@ -426,6 +458,9 @@ public final class Node {
   }
 
   /**
+   * Gives this instance, its siblings and its forwarder new channels, because the node's name may
+   * have moved to another IP address.
+   *
    * @param endsCalls true if the calls under way are certainly at the wrong address
    */
   private void replaceChannel(boolean endsCalls) {
@@ -453,9 +488,9 @@ public final class Node {
       replaced.add(old);
       channel = null;
       if (endsCalls || !liveness.isBeating()) {
-        liveness =
-            new ConnectionLiveness(
-                this); // answers on the new channel must not keep the old calls waiting
+        // A call waits for as long as its tracker hears answers. The old calls keep the old
+        // tracker, so that answers on the new channel do not keep them waiting.
+        liveness = new ConnectionLiveness(this);
       }
     }
     shutDown(old);
@@ -479,6 +514,7 @@ public final class Node {
    * Gives later calls the trial's channel, or closes it.
    *
    * @param doubted the connection that the trial was meant to replace
+   * @param serves true if the trial has reached a node that passes the health check
    */
   void endTrial(ManagedChannel trial, ConnectionLiveness doubted, boolean serves) {
     ManagedChannel loser = trial;

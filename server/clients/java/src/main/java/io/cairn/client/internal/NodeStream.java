@@ -36,10 +36,14 @@ import org.jspecify.annotations.Nullable;
  * are being delivered.
  *
  * <p>The node and the client limit how many bytes may be unanswered. Operations beyond the limit
- * wait here. Their number is limited by the client's limit of outstanding calls. An operation does
- * not time out while the node keeps answering those ahead of it, and neither does a write while
- * {@link ConnectionLiveness} finds the connection alive. A standing queue refuses operations
- * ({@link Backlog}).
+ * wait in a queue here, until they <i>depart</i> for the node. Their number is limited by the
+ * client's limit of outstanding calls. If even the fastest operations take a large part of their
+ * time, the node is overloaded, and a {@link Backlog} refuses new ones at once.
+ *
+ * <p>An attempt's timeout is extended while the node is merely slow, because a retry would only
+ * join the back of the same queue. An operation does not time out while the node keeps answering
+ * those ahead of it, and neither does a write while {@link ConnectionLiveness} finds the connection
+ * alive. The call's deadline still applies.
  */
 public final class NodeStream extends ClientCall.Listener<PipelineResponse> {
 
@@ -53,7 +57,7 @@ public final class NodeStream extends ClientCall.Listener<PipelineResponse> {
 
   private static final long MILLI_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-  /** A shorter wait in the queue is ignored. */
+  /** A wait in the queue up to this long is not deducted from the timeout that the node is told. */
   private static final long BRIEF_NANOS = 10 * MILLI_NANOS;
 
   /**
@@ -65,13 +69,20 @@ public final class NodeStream extends ClientCall.Listener<PipelineResponse> {
   private final Node node;
   private final ConnectionLiveness liveness;
   private final ClientCall<PipelineRequest, PipelineResponse> call;
+
+  /** The operations that have not departed. A thread that drains it runs {@link #write}. */
   private final CombiningQueue<Operation<?>> outgoing = new CombiningQueue<>(this::write);
+
+  /** The operations that have departed and have no answer yet, by id. */
   private final Map<Long, Operation<?>> unanswered = new ConcurrentHashMap<>();
 
+  /** The detectors of overload, among which the operations are divided by shard and kind. */
   private final Backlog[] backlogs = Backlog.ofStream();
   private final AtomicLong unansweredBytes = new AtomicLong();
   private final AtomicLong lastId = new AtomicLong();
   private final Deadlines deadlines = new Deadlines(this::operations);
+
+  /** This limit and the next have initial values until the node has sent its own. */
   private volatile long maxUnansweredBytes = Pipelining.INITIAL_UNANSWERED_BYTES;
   private volatile int maxMessageBytes = (int) Pipelining.INITIAL_UNANSWERED_BYTES;
   private volatile @Nullable Attributes connection;
@@ -79,7 +90,10 @@ public final class NodeStream extends ClientCall.Listener<PipelineResponse> {
   /** When the last message arrived from the node. */
   private volatile long heardNanos = System.nanoTime();
 
-  /** The id of an answered operation. All operations with lower ids have reached the node. */
+  /**
+   * The id of a recently answered operation, which only grows. Operations with lower ids have
+   * reached the node, and so no longer wait in this client.
+   */
   private volatile long answeredId;
 
   private volatile boolean started;
@@ -126,7 +140,10 @@ public final class NodeStream extends ClientCall.Listener<PipelineResponse> {
     return end == null && !retired;
   }
 
-  /** Null until the node has answered, because gRPC may still move the stream to another one. */
+  /**
+   * Returns the attributes that identify the stream's connection. Null until the node has answered,
+   * because gRPC may still move the stream to another connection.
+   */
   @Nullable Attributes connectionOrNull() {
     return connection;
   }
@@ -150,8 +167,10 @@ public final class NodeStream extends ClientCall.Listener<PipelineResponse> {
       Rpc.Piped<Q, A> rpc, Q request, long timeoutNanos, Call<?, A, ?> caller) {
     PipelineOperation.Builder message = PipelineOperation.newBuilder();
     message.setId(lastId.incrementAndGet()); // never 0
-    // The node's timeout ends just after the client's. The node's answer then frees the operation's
-    // share of the limit on unanswered bytes.
+    // The node is told a timeout that ends just after the client's. The node's answer then frees
+    // the operation's share of the limit on unanswered bytes. A write to a shard (waitsAtLiveNode)
+    // is given the longest time to which its attempt may be extended, which is normally all the
+    // time that its call has left.
     long longestNanos = caller.queuedTimeoutNanos();
     long atNodeNanos = caller.waitsAtLiveNode() ? longestNanos : timeoutNanos;
     message.setTimeoutMillis((int) Math.min(Integer.MAX_VALUE, 1 + atNodeNanos / MILLI_NANOS));
@@ -165,17 +184,30 @@ public final class NodeStream extends ClientCall.Listener<PipelineResponse> {
 
     private final PipelineOperation message;
     private final long bytes;
+
+    /** The attempt's timeout before any extension. */
     private final long timeoutNanos;
     private final long startNanos = System.nanoTime();
+
+    /**
+     * When {@link #onTimeout} is due next. For a write, that is first after half of the timeout, so
+     * that a quiet connection is probed before the timeout has passed.
+     */
     private volatile long deadlineNanos;
 
     /** The deadline is never extended beyond this time. */
     private volatile long latestDeadlineNanos;
 
+    /** Takes the answer out of its envelope; returns null if it is of the wrong kind. */
     private final Function<PipelineAnswer, @Nullable A> reader;
     private final Call<?, A, ?> caller;
     private long departedNanos; // published by the map of unanswered operations
     private final Backlog backlog;
+
+    /**
+     * The value that {@link Backlog#enter} returned. It is passed back when the operation leaves
+     * the backlog, which then knows how much work was served during the wait.
+     */
     private long ticket; // published by the queue
 
     /** True once the request may have reached the node. */
@@ -306,6 +338,12 @@ public final class NodeStream extends ClientCall.Listener<PipelineResponse> {
       return over;
     }
 
+    /**
+     * Extends the deadline or fails the operation. A write waits for as long as its connection
+     * counts as alive. A read waits until the stream has been silent for a whole timeout, but gets
+     * no further extension once a later operation has been answered: it is then slow at the node,
+     * and not held up by those ahead of it.
+     */
     @Override
     public void onTimeout() {
       long nowNanos = System.nanoTime();

@@ -17,8 +17,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * The nodes that the client can talk to: the seeds, which the user named, and the other nodes of
  * the cluster, which it learned from the seeds. One of them is the preferred node. It gets the
- * requests that any node can answer, until it fails and the next in turn takes its place.
+ * requests that any node can answer, such as those for the shard map, until it fails. The client
+ * then <i>leaves</i> it, which only means that the next node in turn becomes the preferred one.
  * Thread-safe.
+ *
+ * <p>A seed may <i>forward</i> ({@link Node#forwards}): the user has named it as the way to all
+ * nodes, as with a load balancer. The client then ignores the addresses that this seed reports.
  */
 public final class Nodes implements AutoCloseable {
 
@@ -40,8 +44,9 @@ public final class Nodes implements AutoCloseable {
   private volatile Node preferred;
 
   /**
-   * The preferred node for reads that any replica answers. It does not follow {@link #preferred},
-   * which the search for a leader moves through all nodes, hung ones too.
+   * The preferred node for reads that any replica answers. It is separate from {@link #preferred},
+   * because the search for a leader moves that one through all nodes, including hung ones, and
+   * these reads should stay at a node that works.
    */
   private volatile Node reader;
 
@@ -49,6 +54,8 @@ public final class Nodes implements AutoCloseable {
   private volatile List<Node> candidates;
 
   private final Map<String, Node> byAddress = new HashMap<>(); // guarded by this
+
+  /** The seeds that stand in for nodes of the cluster, by the id of the node that each reaches. */
   private final Map<Integer, Seed> seedsByNodeId = new HashMap<>(); // guarded by this
 
   /** Nodes that have left the cluster, and may still be finishing their calls. */
@@ -56,7 +63,12 @@ public final class Nodes implements AutoCloseable {
 
   private boolean closed; // guarded by this
 
-  /** A seed whose address differs from the {@code address} that the cluster lists for that node. */
+  /**
+   * A seed that reaches a node under another address than the {@code address} that the cluster
+   * lists for it. For example, the user has named {@code localhost:7400}, and the cluster lists
+   * {@code node1:7400}. The client then calls the seed wherever the listed address is named. The
+   * node in this process is such a seed too.
+   */
   private record Seed(Node node, String address) {}
 
   /**
@@ -123,11 +135,11 @@ public final class Nodes implements AutoCloseable {
   }
 
   /**
-   * Moves on to the next node that has answered since {@code nanos}, if there is one, unless the
-   * preferred node has answered itself.
+   * Makes sure, if possible, that the preferred node is one that has answered since the time {@code
+   * nanos}. If it has not, the next node that has becomes the preferred one.
    *
-   * @param timedOut counts as silent in any case, because it may have answered just before it fell
-   *     silent
+   * @param timedOut the node at which a call has just timed out. It counts as silent in any case,
+   *     because it may have answered just before it fell silent.
    */
   synchronized void preferOneHeardSince(long nanos, Node timedOut) {
     Set<Node> silent = new HashSet<>(candidates);
@@ -143,7 +155,10 @@ public final class Nodes implements AutoCloseable {
     leave(node, Set.of());
   }
 
-  /** A node has failed, and not just for lack of a quorum, so reads go to the next one. */
+  /**
+   * Steers the reads that any replica answers away from a node that has failed. Not for a node that
+   * merely lacks a quorum, because that one can still answer such reads.
+   */
   synchronized void leaveAsReplica(Node node) {
     nearest.onFailed(node);
     if (reader.equals(node)) {
@@ -154,7 +169,7 @@ public final class Nodes implements AutoCloseable {
   /**
    * If this node is the preferred one, prefers the next node instead.
    *
-   * @param avoided nodes that are chosen only if there is no other
+   * @param avoided nodes to skip. If all nodes are among them, the preferred node stays.
    */
   synchronized void leave(Node node, Set<Node> avoided) {
     if (!preferred.equals(node)) {
@@ -209,7 +224,7 @@ public final class Nodes implements AutoCloseable {
    * @return the nodes that have a usable address, by node id
    */
   Map<Integer, Node> adopt(Map<Integer, String> addresses, Node from, int fromId) {
-    if (from.forwards()) { // it stands for all nodes, until another seed describes the cluster
+    if (from.forwards()) { // all calls go through it, until another seed describes the cluster
       return Maps.toMap(addresses.keySet(), id -> from);
     }
     List<Node> left = new ArrayList<>();
@@ -218,6 +233,11 @@ public final class Nodes implements AutoCloseable {
     return members;
   }
 
+  /**
+   * Does the part of the adoption that needs the lock.
+   *
+   * @param left receives the nodes that are dropped, which the caller must retire
+   */
   private synchronized Map<Integer, Node> adopt(
       Map<Integer, String> addresses, Node from, int fromId, List<Node> left) {
     Node here = embedded;
@@ -225,10 +245,12 @@ public final class Nodes implements AutoCloseable {
       int id = here.embeddedId();
       seedsByNodeId.put(id, new Seed(here, addresses.getOrDefault(id, "")));
     } else if (fromId != 0 && seeds.contains(from) && !addresses.containsValue(from.name())) {
-      // A seed's address may reach several nodes in turn.
+      // The cluster does not list the seed's address, so the seed stands in for the node that has
+      // answered. Its address may reach several nodes in turn, so only the latest one counts.
       seedsByNodeId.values().removeIf(seed -> seed.node.equals(from));
       seedsByNodeId.put(fromId, new Seed(from, addresses.getOrDefault(fromId, "")));
     }
+    // A seed no longer stands in for a node that has left or has changed its address.
     seedsByNodeId.entrySet().removeIf(e -> !e.getValue().address.equals(addresses.get(e.getKey())));
     Map<Integer, Node> members = new LinkedHashMap<>();
     addresses.forEach((id, address) -> {

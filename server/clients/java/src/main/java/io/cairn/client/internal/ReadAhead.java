@@ -6,23 +6,36 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The flow control of one watch stream: decides when the next message is requested. A program
- * simply reads two messages ahead. A node that forwards thousands of watches cannot afford that, so
- * its streams share a {@link Budget}. Thread-safe.
+ * The flow control of one watch stream: decides when the next message is requested from gRPC. A
+ * message is <i>held</i> from its arrival until the watch's reader <i>takes</i> it. Thread-safe.
+ *
+ * <p>The client of a program has no budget, and simply reads two messages ahead. A node that
+ * forwards thousands of watches cannot afford that, so its streams share a {@link Budget} of
+ * memory. Such a stream requests one message after another until it holds 64 KiB, and then pauses
+ * until its reader has caught up. If the budget is short, the stream is cancelled instead.
  */
 public final class ReadAhead {
+  /** Without a budget, the number of messages that are requested or held at a time. */
   private static final int MESSAGES = 2;
 
-  /** With a budget, messages are requested until so many bytes wait. */
+  /** With a budget, a stream requests messages until it holds this many bytes. */
   private static final int BYTES = 64 << 10;
 
-  /** Each stream may hold this much in any case, so that slow watches starve no quiet one. */
+  /**
+   * A stream may hold this many bytes even if the budget is used up, so that watches with slow
+   * readers do not starve a watch that has few changes.
+   */
   private static final int OWN_BYTES = 2 << 10;
 
   /** The approximate memory of a parsed message or change, besides its bytes. */
   private static final int OBJECT_BYTES = 200;
 
-  /** The memory for all messages that have arrived and were not taken. */
+  /**
+   * The memory that all streams of a node share for the messages that they hold.
+   *
+   * @param mostBytes returns the present limit
+   * @param usedBytes the bytes of all held messages, plus a window for each paused stream
+   */
   public record Budget(LongSupplier mostBytes, AtomicLong usedBytes) {}
 
   /**
@@ -30,16 +43,27 @@ public final class ReadAhead {
    * opens a new stream at its cursor, so no change is lost.
    */
   public enum Verdict {
+    /** Hold the message. The next is requested when {@link ReadAhead#onTaken} says so. */
     KEEP,
+
+    /** Hold the message, and request the next one now. */
     KEEP_AND_REQUEST,
+
+    /** Hold the message, and cancel the stream. */
     KEEP_AND_END,
+
+    /** Discard the message, and cancel the stream. */
     DROP_AND_END
   }
 
   private final @Nullable Budget budget;
   private long heldBytes;
 
-  /** While no message is requested, the connection buffers up to a window, which is charged. */
+  /**
+   * True while the stream holds so much that it requests no message. The sender can still fill the
+   * HTTP/2 flow-control window, which gRPC buffers, so a whole window is charged to the budget for
+   * as long as the pause lasts.
+   */
   private boolean isPaused;
 
   private boolean hasEnded;
@@ -48,6 +72,7 @@ public final class ReadAhead {
     this.budget = budget;
   }
 
+  /** Returns the number of messages to request when the stream starts. */
   public int firstRequest() {
     return budget == null ? MESSAGES : 1;
   }
@@ -67,7 +92,9 @@ public final class ReadAhead {
     if (heldBytes < BYTES) {
       return Verdict.KEEP_AND_REQUEST;
     }
-    if (usedBytes >= budget.mostBytes.getAsLong() / 2) { // windows must leave room for messages
+    // A pause costs a whole window. It is allowed only while less than half of the budget is used,
+    // so that the windows of paused streams leave room for the messages of the others.
+    if (usedBytes >= budget.mostBytes.getAsLong() / 2) {
       return Verdict.KEEP_AND_END;
     }
     isPaused = true;

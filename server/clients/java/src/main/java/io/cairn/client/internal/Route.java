@@ -24,7 +24,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>All other requests go to the nearest replica or the preferred node (see {@link Nodes}), and to
  * the next node if that fails. Calls for a node that only this client cannot reach take a
- * {@linkplain Detours detour}.
+ * {@linkplain Detours detour}: they are sent to another node, which forwards them.
+ *
+ * <p>The route also connects the call with the client's <i>session</i>, which records how far into
+ * the log of each shard the client has seen. Every answer advances the session. A SESSION read
+ * sends these positions, so that it sees no older data, and the id of a write carries one of the
+ * offsets.
  */
 public final class Route {
 
@@ -50,21 +55,41 @@ public final class Route {
   /** The leader at which the call last failed. A map that names another ends the pause. */
   private @Nullable Node failedLeader;
 
-  /** The last leader that seemed unable to serve at all. */
+  /**
+   * The last leader at which the call failed because that node seemed unable to serve any shard. If
+   * another node answers the call in the end, reads from replicas avoid this one too.
+   */
   private @Nullable Node lostLeader;
 
+  /**
+   * True during a pause that follows a failure at the leader, or the lack of a leader. A map that
+   * names another leader ends such a pause.
+   */
   private boolean awaitsLeader;
+
+  /**
+   * During a pause in search of a leader, the call's shard; otherwise {@link #NONE}. The pause ends
+   * when that shard's leader answers another call. Unlike {@link #awaitsLeader}, it is also set
+   * after repeated redirects.
+   */
   private int soughtShard = NONE;
   private int attemptedShard = NONE;
+
+  /** The number of "not the leader" answers after which the call had another node to try. */
   private int redirections;
 
   /** Counts the failures after which the call has moved on to the next node. */
   private int lostNodes;
 
+  /** The number of backoff delays so far, with which the next delay grows. */
   private int pauses;
 
-  // Only for a call without keys
+  /** For a call without keys, when its latest attempt began. */
   private long attemptedNanos;
+
+  /**
+   * For a call without keys, the node to avoid because its latest attempt timed out there, or null.
+   */
   private @Nullable Node timedOut;
 
   private Route(CallState client, List<byte[]> keys, boolean toLeader) {
@@ -157,8 +182,10 @@ public final class Route {
   }
 
   /**
-   * After a timeout, skips the nodes that have been silent meanwhile too, because each of them
-   * would double the wait. {@link Detours} has probed them.
+   * Returns the node for a call without keys, which is the preferred node. After a timeout, it
+   * first skips the nodes that have been silent during that attempt too. {@link Detours} has probed
+   * them meanwhile, so they would probably time out as well, and each timeout doubles the wait for
+   * the next attempt.
    */
   private Node anyNode() {
     if (timedOut != null) {
@@ -185,7 +212,7 @@ public final class Route {
     if (!Failures.isTheNodes(failure)) {
       return backoffNanos(failure);
     }
-    if (node != null && !node.equals(target)) {
+    if (node != null && !node.equals(target)) { // a detour has failed, which counts for its target
       return toLeader ? leaderFailedNanos(target, failure) : nodeFailedNanos(target, failure);
     }
     if (failure.failure() == Failure.NOT_LEADER && node != null && !keys.isEmpty()) {
@@ -194,6 +221,15 @@ public final class Route {
     return toLeader ? leaderFailedNanos(node, failure) : nodeFailedNanos(node, failure);
   }
 
+  /**
+   * Handles the answer that a node does not lead the shard, and returns the pause before the next
+   * attempt. The answer may have a hint, which names the leader by address or node id, with its
+   * shard and epoch.
+   *
+   * <p>A hint with an epoch can correct the shard map, for all calls. A hint without one, or about
+   * another shard, cannot be compared with the map, so only this call follows it, for one attempt.
+   * If neither the hint nor the map offers another node, the answer counts as an ordinary failure.
+   */
   private long redirectedNanos(Node node, FailureStatus failure) {
     Map<String, String> hint = failure.metadata();
     String address = hint.get("leader");
@@ -232,6 +268,10 @@ public final class Route {
     }
   }
 
+  /**
+   * Starts the search for a new leader by fetching the map. Returns a backoff delay, or 0 if the
+   * map already names another leader.
+   */
   private long leaderFailedNanos(@Nullable Node node, FailureStatus failure) {
     if (node != null && Failures.isLost(failure)) {
       client.nodes().leave(node); // so that the map is fetched from another node
@@ -245,6 +285,7 @@ public final class Route {
     return goesElsewhere(map()) ? 0 : nanos;
   }
 
+  /** Moves a call that needs no leader on to the next node, and returns the pause before it. */
   private long nodeFailedNanos(@Nullable Node node, FailureStatus failure) {
     if (node != null) {
       timedOut =
@@ -322,7 +363,11 @@ public final class Route {
     }
   }
 
-  /** Returns the offset for the id of a new write. */
+  /**
+   * Returns the <i>seen offset</i> for the id of a new write: a high watermark of the key's shard
+   * that the client has seen. Any attempt of the write lies at or after it in the log, which tells
+   * the leader whether it would still remember an earlier attempt.
+   */
   long seenOffset() {
     return map().session().writeOffset(firstKey());
   }
@@ -336,9 +381,9 @@ public final class Route {
   }
 
   /**
-   * Forgets the high watermark that was sent in a write id, after the leader refused it as too old.
-   * The next map is fetched from the leader, because the offsets that followers know may be too old
-   * as well.
+   * Forgets the {@link #seenOffset} that was sent in a write id, after the leader refused it as too
+   * old. The next map brings a newer one. It is fetched from the leader, because the offsets that
+   * followers know may be too old as well.
    *
    * @return false if the client has seen another offset since
    */

@@ -6,14 +6,31 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** The failures of a scan since it last made progress, and the waits between its attempts. */
+/**
+ * Decides whether a broken scan is tried again, and waits between its attempts. The thread that
+ * reads the scan calls it.
+ *
+ * <p>A scan may rightly take longer than the client's deadline. So the deadline and the limit of
+ * attempts apply only to the time since the scan last made <i>progress</i>, which means that it
+ * received items, or reached the end of a stream.
+ */
 public final class ScanRetries {
 
   private final CallState client;
+
+  /** True if only leaders may answer the scan; otherwise any replica may. */
   private final boolean isStrong;
 
+  /** The number of failed attempts since the last progress. */
   private int failures;
+
+  /**
+   * The number of timeouts during the whole scan. Each doubles the time for an attempt, up to the
+   * request timeout.
+   */
   private int timeouts;
+
+  /** The time from which the deadline is measured. */
   private long waitingSinceNanos;
 
   public ScanRetries(CallState client, boolean isStrong) {
@@ -25,6 +42,7 @@ public final class ScanRetries {
     return failures;
   }
 
+  /** Called before each wait for a node. Restarts the deadline, unless the scan is retrying. */
   public void beginWaiting() {
     if (failures == 0) {
       // Counted from now and not from the last chunk, because the caller may have read slowly.
@@ -32,10 +50,12 @@ public final class ScanRetries {
     }
   }
 
+  /** Returns how long the current attempt may wait for the node's next message. */
   public long attemptNanos() {
     return client.options().attemptNanos(failures + 1, timeouts);
   }
 
+  /** Returns the time until the deadline. */
   public long leftNanos() {
     return client.options().deadline().toNanos() - waitedNanos();
   }
@@ -48,20 +68,29 @@ public final class ScanRetries {
     timeouts++;
   }
 
-  /** The timeouts still count, because the next message may be as slow as the last one. */
+  /**
+   * Resets the failures. The timeouts still count, because the next message may be as slow as the
+   * last one.
+   */
   public void onProgress() {
     failures = 0;
   }
 
-  /** Learns from a failure, and waits for the next attempt. Returns false if there is none. */
-  public boolean awaitNext(@Nullable Node node, FailureStatus failure, boolean mayPass)
+  /**
+   * Learns from a failure, and waits until the next attempt is due. Returns false if the scan must
+   * fail instead.
+   *
+   * @param node the node that has failed; null if there was none to ask
+   * @param isTemporary true if another attempt may overcome this kind of failure
+   */
+  public boolean awaitNext(@Nullable Node node, FailureStatus failure, boolean isTemporary)
       throws InterruptedException {
     failures++;
     if (node != null) {
       client.detours().onFailure(node, failure);
     }
     long pauseNanos = pauseNanos(node, failure);
-    if (!mayPass || failures >= client.options().maxAttempts() || pauseNanos >= leftNanos()) {
+    if (!isTemporary || failures >= client.options().maxAttempts() || pauseNanos >= leftNanos()) {
       return false;
     }
     CountDownLatch over = new CountDownLatch(1);
@@ -71,10 +100,19 @@ public final class ScanRetries {
     return true;
   }
 
+  /** Returns the last failure, with the number of attempts and their duration in its message. */
   public FailureStatus withStory(FailureStatus last) {
     return Failures.withStory(last, failures, waitedNanos(), client.cluster().foreignerOrNull());
   }
 
+  /**
+   * Returns the pause before the next attempt. If the failure was the node's, it first steers the
+   * client to another node.
+   *
+   * <p>A scan that any replica may answer tries the nodes in turn, and pauses only after each full
+   * round: with three nodes, after the third failure, the sixth, and so on. A scan that needs the
+   * leader fetches the shard map, and pauses after every failure.
+   */
   private long pauseNanos(@Nullable Node node, FailureStatus failure) throws InterruptedException {
     int nodes = 1;
     if (Failures.isTheNodes(failure)) {
@@ -83,7 +121,9 @@ public final class ScanRetries {
         if (!isStrong) {
           client.nodes().leaveAsReplica(node);
         }
-      } else if (failures > 1) { // the node that describes the cluster may be cut off from it
+      } else if (failures > 1) {
+        // The preferred node supplies the shard map. It may be cut off from the cluster, and keep
+        // naming a former leader, so the next map comes from another node.
         client.nodes().leave(client.nodes().preferred(), Set.of());
       }
       if (isStrong) {

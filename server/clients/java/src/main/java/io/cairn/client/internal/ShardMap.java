@@ -27,7 +27,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The client's knowledge of its cluster: the limits, and for each shard its keys, its leader and
- * its replicas. Only the leaders can change; the rest is fixed until the next map. Thread-safe.
+ * its replicas. It is built from a <i>description</i>, a node's answer to {@code Describe}. Only
+ * the leaders can change, when a node redirects a call; the rest is fixed until the next map.
+ * Thread-safe.
+ *
+ * <p>The map also holds the client's <i>session</i>, which records how far the client has seen each
+ * key range, so that a SESSION read returns no older data. A log position is a shard, an epoch and
+ * an offset ({@code Bound}). A {@code Span} pairs a position with the key range for which it holds,
+ * and {@code Seen} is the same on the wire. A {@code Frontier} is a set of spans.
  */
 public final class ShardMap {
 
@@ -40,7 +47,11 @@ public final class ShardMap {
 
   private static final class Shard {
     final int number;
+
+    /** The epoch in the description. That of {@link #leader} may be newer, after a redirect. */
     final long epoch;
+
+    /** The shard whose split created this one, or {@link Route#NONE}. */
     final int dividedFrom;
     final List<Node> replicas;
     volatile Leader leader;
@@ -55,6 +66,8 @@ public final class ShardMap {
   }
 
   private final String clusterId;
+
+  /** The version of the cluster metadata that the description was made from. */
   private final long version;
   private final Limits limits;
   private final Map<Integer, Node> nodes;
@@ -70,7 +83,7 @@ public final class ShardMap {
   /** Maps each merged shard to the shard that took over its keys. */
   private final Map<Integer, Integer> merged = new HashMap<>();
 
-  /** The keys and the epoch of each shard, as they were described. */
+  /** The keys, the epoch and the high watermark of each shard, as they were described. */
   private final Frontier layout;
 
   /** The log positions that the client has seen. All maps of a cluster share this instance. */
@@ -87,6 +100,7 @@ public final class ShardMap {
     this.version = answer.getVersion();
     this.limits = answer.getLimits();
     this.nodes = nodes;
+    // A node without news of a controller may have an outdated list of the live nodes.
     boolean isCurrent = answer.getController() != 0 || standsAside(answer);
     aliveNodes =
         answer.getNodesList().stream()
@@ -115,8 +129,10 @@ public final class ShardMap {
   }
 
   /**
-   * True if the answering node lists itself as failed. Such a node has news of a controller, even
-   * if it hears none itself, so its list of live nodes can be trusted.
+   * True if the answering node lists itself as failed. It then <i>stands aside</i>: it still runs,
+   * but has given up its leaderships because of a bad link or disk. Such a node has news of a
+   * controller, which recorded the failure, even if it hears none itself. So its list of live nodes
+   * can be trusted.
    */
   static boolean standsAside(DescribeResponse answer) {
     String id = answer.getHeader().getNodeId();
@@ -301,7 +317,10 @@ public final class ShardMap {
     return session.seen(keys).spans().stream().map(Positions::toWire).toList();
   }
 
-  /** Advances the session by the answer to a request for several keys. */
+  /**
+   * Advances the session by the answer to a request for several keys. The position in the header
+   * counts too, unless {@code positions} has one for that shard.
+   */
   public void saw(ResponseHeader header, List<Seen> positions) {
     positions.forEach(seen -> session.onAnswer(Positions.span(seen)));
     if (header.getEpoch() > 0

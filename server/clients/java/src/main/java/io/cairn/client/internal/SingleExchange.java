@@ -14,12 +14,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request that is sent as a separate gRPC call. A large one first waits in {@link Uploads}.
+ * One attempt of a call, sent as a separate gRPC call rather than on a pipelined stream. A large
+ * request first waits in {@link Uploads}, which limits the bytes that are under way to a node.
  *
- * <p>The gRPC call normally has no deadline of its own, because that would add 25 to 50% to the
- * cost of a get. Each side would need a timer, and the deadline header would differ from call to
- * call, which defeats header compression. But a node needs the deadline to shed load, so a large
- * request has one, and so does one that joins many others.
+ * <p>The client times the attempt out itself, through {@link #onTimeout}. The gRPC call normally
+ * has no deadline of its own, because that would add 25 to 50% to the cost of a get. Each side
+ * would need a timer, and the deadline header would differ from call to call, which defeats header
+ * compression. But a node needs the deadline to shed load, so a large request has one, and so does
+ * one that joins many others.
  *
  * <p>gRPC may close the call before the request is sent in full, on another thread or within {@code
  * start}. The sending thread then reports the result after it has finished sending. A cancellation
@@ -56,6 +58,8 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
   private final Node node;
   private final Q request;
   private final Call<?, A, ?> caller;
+
+  /** Null for a read, for which it does not matter whether the request has left the client. */
   private final @Nullable Departure departure;
   private final ConnectionLiveness liveness;
   private final Uploads uploads;
@@ -65,10 +69,16 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
   /** The deadline is never extended beyond this time. */
   private final long latestDeadlineNanos;
 
-  /** The request's share of the window of {@link Uploads}; 0 if it does not queue. */
+  /**
+   * The request's size as {@link Uploads} counts it. 0 if the request skips that queue, because it
+   * is small, urgent, or for a node in this process.
+   */
   private final int bytes;
 
+  /** When {@link #onTimeout} is due next. */
   private volatile long deadlineNanos;
+
+  /** When the request left the queue of {@link Uploads}. */
   private long dequeuedNanos;
   private boolean isQueued; // guarded by this
   private final ClientCall<Q, A> call;
@@ -76,11 +86,13 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
   private volatile boolean timedOut;
   private volatile @Nullable OutOfMemoryError lackOfMemory;
 
+  /** True once {@link #send} has handed the whole request to gRPC. */
   private boolean sent; // guarded by this
 
   /** The reason for a cancellation that has to wait until the request is sent. */
   private @Nullable String cancelledWhy; // guarded by this
 
+  /** The status with which the exchange has ended; null until then. */
   private volatile @Nullable Status end;
   private @Nullable Metadata trailers;
 
@@ -96,6 +108,10 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
             ? 0
             : ((MessageLite) request).getSerializedSize();
     bytes = size <= Uploads.SMALL_BYTES ? 0 : Math.max(size, Uploads.MIN_BYTES);
+    // A large request and a write to a shard (waitsAtLiveNode) may outlast the attempt's timeout
+    // while the connection is alive, normally until the call's deadline: a retry would only join
+    // the back of the same queue. They are first checked after half of the timeout, so that a quiet
+    // connection is probed before the timeout has passed.
     boolean mayWait = bytes > 0 || caller.waitsAtLiveNode();
     deadlineNanos = startNanos + (mayWait ? timeoutNanos / 2 : timeoutNanos);
     latestDeadlineNanos = startNanos + (mayWait ? caller.queuedTimeoutNanos() : timeoutNanos);
@@ -133,7 +149,7 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
     return bytes;
   }
 
-  /** Returns false if the exchange has already ended. */
+  /** Marks the request as no longer queued. Returns false if the exchange has already ended. */
   synchronized boolean leaveQueue() {
     dequeuedNanos = System.nanoTime();
     if (!isQueued) {
@@ -199,6 +215,10 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
     return timedOut || end != null;
   }
 
+  /**
+   * Extends the deadline if the request may wait longer and its connection counts as alive.
+   * Otherwise cancels the call.
+   */
   @Override
   public void onTimeout() {
     long nowNanos = System.nanoTime();

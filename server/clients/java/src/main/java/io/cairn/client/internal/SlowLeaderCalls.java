@@ -8,18 +8,31 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Tracks the attempts that keep waiting for a slow leader instead of timing out, because a retry
- * would only add to its load, or could not recover the answer. That leader may be partitioned from
- * the cluster, so after a second the client keeps fetching the shard map from the nodes in turn. It
- * ends such an attempt if another node leads, or if its connection is silent and there is another
- * path. Thread-safe.
+ * Tracks the attempts that keep waiting for a slow leader instead of timing out, and ends those
+ * whose wait is hopeless. Thread-safe.
+ *
+ * <p>Two kinds of attempt wait like this. Writes and large requests wait while their connection is
+ * alive, because a retry would only add to the leader's load. <i>Patient</i> calls wait even if the
+ * connection is silent, because a retry could not recover their answer, such as the previous value
+ * of a key.
+ *
+ * <p>The leader may be partitioned from the cluster, so after a second the client keeps fetching
+ * the shard map from the nodes in turn. It ends such an attempt if another node leads. It also ends
+ * it if its connection is silent and there is another <i>path</i> to the leader: a new connection
+ * that answers, or a detour through a node that forwards the call.
  */
 final class SlowLeaderCalls {
+  /** An attempt is slow after this time. The attempts are checked four times as often. */
   private static final long SLOW_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private static final class Attempt {
     final Call<?, ?, ?> call;
     final Node node;
+
+    /**
+     * Tracks the connection on which the attempt was sent. {@code node.pulse()} tracks the node's
+     * current connection, which may be a newer one.
+     */
     final ConnectionLiveness pulse;
     final long sentNanos;
 
@@ -41,8 +54,9 @@ final class SlowLeaderCalls {
     }
 
     /**
-     * True if the attempt is slow enough to look for another leader. That is not needed at a
-     * healthy node that forwards, which finds the next leader by itself.
+     * True if the attempt is slow enough to look for another leader. That is not needed at a node
+     * that forwards calls, which finds the next leader by itself, unless that node cannot serve
+     * ({@code isDeadEnd}) or has stopped answering ({@code isBeating} is false).
      */
     boolean needsMap() {
       return waitedNanos() >= SLOW_NANOS
@@ -53,7 +67,10 @@ final class SlowLeaderCalls {
   private final CallState client;
   private final Map<Exchange, Attempt> attempts = new ConcurrentHashMap<>();
 
-  /** One check serves all calls: a timer for each would keep the requests of finished ones. */
+  /**
+   * True while a check is scheduled. One check serves all calls, because a timer for each would
+   * keep the requests of finished calls in memory.
+   */
   private final AtomicBoolean isCheckPlanned = new AtomicBoolean();
 
   SlowLeaderCalls(CallState client) {
@@ -88,6 +105,8 @@ final class SlowLeaderCalls {
     attempts.values().stream().filter(Attempt::needsMap).forEach(each -> slow.add(each.node));
     if (!slow.isEmpty()) {
       slow.forEach(Node::onSlow);
+      // Fetches the map from the next node in turn, but skips the nodes that are silent or cannot
+      // serve, and those that have not answered since a call failed at them.
       slow.removeIf(node -> node.pulse().isBeating() && !node.pulse().isDeadEnd());
       client.detours().addLost(slow);
       client.nodes().leave(client.nodes().preferred(), slow);
@@ -95,6 +114,12 @@ final class SlowLeaderCalls {
     }
   }
 
+  /**
+   * Ends an attempt whose connection is silent, if there is another path to its leader. A call that
+   * is not patient ends its attempt as soon as there is a detour, if it may be retried. A patient
+   * call may lose its answer that way. So its connection must have been silent for two seconds, or
+   * its node be known as unreachable, and two checks must have found another path.
+   */
   private void checkPath(Exchange exchange, Attempt attempt) {
     long waitedNanos = attempt.waitedNanos();
     if (waitedNanos >= SLOW_NANOS / 2) {
@@ -118,7 +143,11 @@ final class SlowLeaderCalls {
     attempt.hadOtherPath = hasOtherPath;
   }
 
-  /** Ends the slow attempts at nodes that no longer lead. Adds all silent nodes to the set. */
+  /**
+   * Ends the slow attempts at nodes that no longer lead.
+   *
+   * @param silent receives the nodes of the slow attempts whose connections have stopped answering
+   */
   void onMap(ShardMap map, Set<Node> silent) {
     attempts.forEach((exchange, attempt) -> {
       if (!exchange.isOver() && attempt.needsMap()) {

@@ -7,8 +7,12 @@ import java.util.concurrent.TimeUnit;
 /**
  * The queue of large requests that go to one node as separate gRPC calls. HTTP/2 shares a link
  * evenly among its calls, so thousands that start together would all end late, and hold up the
- * renewals of locks. Only a window of them is under way, which follows the speed of the answers. A
- * standing queue refuses requests ({@link StandingQueue}). Thread-safe.
+ * renewals of locks. Thread-safe.
+ *
+ * <p>So requests are sent only while the bytes under way are below a limit, the <i>window</i>. It
+ * grows while answers come quickly, and shrinks when they are slow. If even the shortest wait in
+ * the queue takes a large part of a call's time, {@link StandingQueue} refuses new requests at
+ * once.
  */
 public final class Uploads {
   /** Requests up to this size do not queue. */
@@ -21,9 +25,19 @@ public final class Uploads {
   private static final long MIN_WINDOW_BYTES = 1 << 20;
   private static final long MAX_WINDOW_BYTES = 16 << 20;
 
-  /** A faster answer widens the window, and one that takes twice as long narrows it. */
+  /**
+   * An answer within this time widens a full window by the size of its request. An answer that
+   * takes more than twice as long narrows the window by half of that size.
+   */
   private static final long TARGET_NANOS = TimeUnit.MILLISECONDS.toNanos(750);
 
+  /**
+   * A request in the queue.
+   *
+   * @param sinceNanos when it was added
+   * @param ticket the value that {@link StandingQueue#enter} returned, from which that class later
+   *     computes how many bytes were served during the wait
+   */
   private record Upload(SingleExchange<?, ?> request, long sinceNanos, long ticket) {}
 
   private final CombiningQueue<Upload> waiting = new CombiningQueue<>(this::send);
@@ -32,6 +46,12 @@ public final class Uploads {
   private final StandingQueue rule = new StandingQueue();
   private long windowBytes = FIRST_WINDOW_BYTES;
   private long bytesUnderWay;
+
+  /**
+   * The moving average of the time from sending a request to its answer. A new request will need
+   * that long after its wait, so it is deducted from the time that the request may spend in the
+   * queue.
+   */
   private long latencyNanos;
 
   /** Returns false if the request, which has this much time left, is refused. */

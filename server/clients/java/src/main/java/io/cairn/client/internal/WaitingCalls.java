@@ -15,7 +15,14 @@ import java.util.concurrent.ConcurrentHashMap;
 final class WaitingCalls {
 
   private final CallState client;
+
+  /** The attempts that keep waiting for a slow leader instead of timing out. */
   private final SlowLeaderCalls patient;
+
+  /**
+   * The calls that are between two attempts. The thread that removes a call from this set makes its
+   * next attempt, so that the timer and a new map cannot both do so.
+   */
   private final Set<Call<?, ?, ?>> pausing = ConcurrentHashMap.newKeySet();
 
   /** The pausing calls that have not found the leader of their shard, by shard. */
@@ -93,6 +100,8 @@ final class WaitingCalls {
     Node asked = client.nodes().preferred();
     List.copyOf(atSilentLeaders).forEach(call -> call.leaveFormerLeader(map));
     takeDetours();
+    // Collects the nodes that should not be asked for the next map, because they are silent or
+    // calls have failed at them. anyAwaits is true if a call still needs a newer map.
     Set<Node> failed = new HashSet<>();
     patient.onMap(map, failed);
     boolean anyAwaits = !atSilentLeaders.isEmpty() || !failed.isEmpty();
@@ -124,8 +133,10 @@ final class WaitingCalls {
   }
 
   /**
-   * Moves the calls that wait for silent leaders to detours. A detour needs both a known outage and
-   * a current map.
+   * Ends those attempts at silent leaders that can be repeated through a <i>detour</i>: another
+   * node, which forwards the call. A detour is possible only once probes have found the leader
+   * unreachable from this client, and the shard map shows that it is alive. Either may happen last,
+   * so this is called after both.
    */
   void takeDetours() {
     List.copyOf(atSilentLeaders).forEach(Call::leaveSilentPath);

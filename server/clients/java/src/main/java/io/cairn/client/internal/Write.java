@@ -9,10 +9,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * The sizes of a write, and the id by which the node recognises it if it is sent again.
  *
- * <p>All attempts have the same client id and sequence number. While every earlier attempt was
- * certainly refused, the next one counts as the first again and carries the newest offset that the
- * client has seen. Once an attempt may have been applied, the offset stays fixed and the attempt
- * number grows.
+ * <p>All attempts have the same client id and sequence number. The id also has an attempt number
+ * and a <i>seen offset</i>: a high watermark of the shard that the client saw before the first
+ * attempt, so that any attempt lies at or after it in the log. A leader remembers only the ids of
+ * recent writes. If it does not know an id, the seen offset tells it whether the write is new, or
+ * may have been applied and forgotten.
+ *
+ * <p>While every earlier attempt was certainly refused, the next one counts as the first again and
+ * carries the newest offset that the client has seen. Once an attempt may have been applied, the
+ * offset stays fixed and the attempt number grows.
+ *
+ * <p>A node that forwards a write keeps the id that its caller gave, if there is one.
  */
 public final class Write {
 
@@ -51,11 +58,15 @@ public final class Write {
     clientId = givenAttempt == 0 ? client.clientId() : given.getClientId();
     sequence = givenAttempt == 0 ? client.nextSequence() : given.getSequence();
     seenOffset = given.getSeenOffset();
-    keyBytes = 1;
+    keyBytes = 1; // the node has checked the real sizes, and these pass refusalOrNull
     valueBytes = 0;
   }
 
-  /** False if only the caller that made the write id can recover from this failure. */
+  /**
+   * False if a retry here cannot overcome this failure. That is so if the leader has refused the
+   * seen offset of a caller's id as too old, because only the caller that made the id may change
+   * it.
+   */
   boolean mayOvercome(FailureStatus failure) {
     return givenAttempt == 0 || failure.failure() != Failure.SEEN_OFFSET_TOO_OLD;
   }
@@ -87,6 +98,7 @@ public final class Write {
    */
   WriteId nextId(boolean maybeApplied, long newestOffset) {
     if (givenAttempt != 0) {
+      // The caller's number is kept, except that a retry here must not look like a first attempt.
       attempt = maybeApplied && givenAttempt == 1 ? 2 : givenAttempt;
     } else if (maybeApplied) {
       attempt++;

@@ -51,9 +51,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Handles the calls whose result depends on the current data: conditional writes, increments,
- * changes of an expiry and transactions. It converts each request into a {@link Command}, and the
- * command's reply into the response. A command within one shard runs as a {@link CommandRun}. A
- * transaction over several shards goes to {@link Commits}.
+ * changes of an expiry and transactions. It converts each request into a {@link Command}, which
+ * consists of <i>checks</i> (conditions on keys), <i>gets</i> and <i>writes</i>, and converts the
+ * command's reply into the response. An answer is <i>done</i> if all checks held, and the writes
+ * are committed. A command within one shard runs as a {@link CommandRun}. A transaction over
+ * several shards goes to {@link Commits}.
+ *
+ * <p>Clients build locks from these calls: a put on condition that the key is absent takes the
+ * lock, and a conditional delete releases it. A put may ask to wait in {@link WaitingPuts} for that
+ * delete, so that it gets the lock before the former holder can take it again. The response to the
+ * delete says whether the lock was <i>uncontended</i>, that is, whether no such put has been
+ * refused since the previous delete.
  */
 public final class CommandCalls {
   private final CallContext callContext;
@@ -64,7 +72,8 @@ public final class CommandCalls {
   private final Limits limits;
 
   /**
-   * @param holdsLease true if a restore's lease is surely held; never waits
+   * @param holdsLease tests the lease of a restore from a backup, which is its right to write its
+   *     keys. It returns true only if the lease is certainly still held, and never waits.
    */
   public CommandCalls(
       CallContext callContext,
@@ -155,6 +164,10 @@ public final class CommandCalls {
     return answer.written().isEmpty() ? 0 : answer.written().get(0).offset();
   }
 
+  /**
+   * Returns the value that the key had before a put or a delete; null if there is none to return.
+   * If the condition failed, the value is returned even if the client did not ask for it.
+   */
   private static @Nullable Value foundOrNull(Answer answer, boolean isWanted) {
     List<Reply.@Nullable Value> values =
         answer.checked().isEmpty() ? answer.found() : answer.checked();
@@ -169,8 +182,14 @@ public final class CommandCalls {
     new Call<>(command, bytes, caller, CommandCalls::respondToIncrement).run(request.getWriteId());
   }
 
+  /**
+   * Responds with the sum, which is read from the logged operation, a put of that sum. For a retry,
+   * this is the operation of the earlier attempt with the same write id. If the log no longer has
+   * it, the sum is unknown. If it is not a single number, the client has used the id for a
+   * different write.
+   */
   private static void respondToIncrement(Call<IncrementResponse> call, Answer answer) {
-    List<byte[]> logged = answer.written().get(0).operations(); // without a check it is done
+    List<byte[]> logged = answer.written().get(0).operations(); // no check, so it was written
     Long sum =
         logged.size() == 1 ? StoredNumber.sumOrNull(Operation.value(logged.getFirst()), 0) : null;
     if (logged.isEmpty()) {
@@ -216,6 +235,7 @@ public final class CommandCalls {
     ShardLayout layout = commits.layout();
     Command command = CommandCodec.command(request);
     long lease = request.getRestoreLease();
+    // A restore may write only while it holds its lease, which becomes one more check.
     if (lease != 0) {
       command = command.fencedBy(() -> holdsLease.test(lease));
     }
@@ -231,7 +251,7 @@ public final class CommandCalls {
           caller,
           reply -> {
             call.onReply(reply);
-            commits.run(call::flush); // with the other answers of this round
+            commits.run(call::flush); // queued, so that several answers can leave together
           });
     }
   }
@@ -256,6 +276,7 @@ public final class CommandCalls {
     private final Share share;
     private final Caller<R> caller;
     private final BiConsumer<Call<R>, Answer> respond;
+    /** The size of the values that {@link #tryHold} has charged so far. */
     private long heldValueBytes;
 
     Call(Command command, long bytes, Caller<R> caller, BiConsumer<Call<R>, Answer> respond) {
@@ -288,6 +309,7 @@ public final class CommandCalls {
 
     @Override
     public boolean tryHold(long valueBytes) {
+      // valueBytes replaces the earlier amount, so only the growth is charged.
       long more = valueBytes - heldValueBytes;
       if (more <= Admission.CALL_BYTES) {
         return true; // too little to count
@@ -322,7 +344,8 @@ public final class CommandCalls {
     void answer(R response) {
       int answerBytes = ((MessageLite) response).getSerializedSize();
       if (answerBytes > Admission.CALL_BYTES) { // its values take memory until the client has read
-        var _ = share.tryCover(answerBytes); // tryHold has charged all but its framing
+        // tryHold has already charged the values, so a failure to charge the rest is ignored.
+        var _ = share.tryCover(answerBytes);
         caller.whenEnded(share::end);
         caller.answer(response);
         return;
@@ -363,6 +386,10 @@ public final class CommandCalls {
     }
   }
 
+  /**
+   * Returns the shard that runs the command or, if the command has keys in several shards,
+   * coordinates it.
+   */
   private Shard decidingShard(Command command) {
     Key key = command.decidingKey();
     return callContext.shards().of(key.array(), key.position(), key.length());

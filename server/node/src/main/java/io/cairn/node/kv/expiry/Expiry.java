@@ -14,19 +14,31 @@ import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The thread that deletes expired keys on the shards that this node leads. */
+/**
+ * The thread that deletes expired keys on the shards that this node leads. Each shard has a
+ * <i>sweep</i> ({@link ShardExpiry}), which deletes its expired keys in batches. The thread runs
+ * all sweeps periodically, and runs a sweep that has fallen behind again as soon as its batch is
+ * done.
+ *
+ * <p>While the node is idle (it <i>rests</i>), its timers slow down, and so do the sweeps. A key
+ * that is about to expire ends the rest.
+ */
 public final class Expiry implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Expiry.class);
   private static final long PERIOD_MILLIS = 200;
 
+  /** While the node rests, the sweeps run only once in this many periods. */
   private static final int PERIODS_AT_REST = 5;
 
   /** An idle node wakes up this long before a key expires, so that the key is deleted on time. */
   private static final long NOTICE_MILLIS = 2 * PERIODS_AT_REST * PERIOD_MILLIS;
 
   private final NodeThread thread;
+  /** The node's timers that slow down while it rests. Disturbing them ends the rest. */
   private final IdleTimers nodeRest;
-  private final Set<ShardExpiry> hurried = new HashSet<>(); // used by the thread alone
+
+  /** The sweeps for which {@link #hurry} has queued an extra run. Used by the thread alone. */
+  private final Set<ShardExpiry> hurried = new HashSet<>();
 
   /** By shard. Used by the thread alone. */
   private final Map<Integer, ShardExpiry> sweeps = new TreeMap<>();
@@ -35,8 +47,8 @@ public final class Expiry implements AutoCloseable {
   public Expiry(Shards shards, NodeMetrics metrics) {
     thread = new NodeThread("cairn-expiry", shards.failStop());
     nodeRest = shards.rest();
-    // Each deletion goes to its replica at once, because its lookup would be outdated by the end of
-    // the batch.
+    // This lane passes each deletion to its replica at once, instead of collecting them. A deletion
+    // depends on a lookup of its key, which would be outdated by the end of the batch.
     ReplyLane lane = new ReplyLane(thread);
     shards.whenHeld(shard ->
         thread.execute(() ->
@@ -60,7 +72,10 @@ public final class Expiry implements AutoCloseable {
     }
   }
 
-  /** Continues a late sweep without a pause, because writers do not pause either. */
+  /**
+   * Queues an extra run of a sweep that has fallen behind. It cannot wait for the next period,
+   * because writers keep adding keys meanwhile.
+   */
   private void hurry(ShardExpiry sweep) {
     if (hurried.add(sweep)) {
       thread.execute(() -> {

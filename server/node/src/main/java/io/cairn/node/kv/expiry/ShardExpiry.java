@@ -18,31 +18,45 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the {@link ExpirySweep} of one shard, which deletes its expired keys, and gives the sweep
- * access to the shard's replica and store. It also tells the shard how late the sweep is, so that
- * writes with a time to live can be slowed down. A <i>deadline</i> is a key's expiry time, and a
- * <i>turn</i> is one periodic run of the sweep.
+ * Runs the {@link ExpirySweep} of one shard, which deletes its expired keys in batches, and gives
+ * the sweep access to the shard's replica and store. It also tells the shard how far the sweep is
+ * behind, so that writes with a time to live can be slowed down. A <i>deadline</i> is a key's
+ * expiry time, and the store lists the keys by their deadlines. A <i>turn</i> is one run of the
+ * sweep.
+ *
+ * <p>After a turn, this class looks for the shard's earliest deadline. That tells an idle node when
+ * to wake up, and lets a shard without deadlines skip its turns. A <i>near look</i> searches only
+ * the next few seconds, and a <i>far look</i> has no limit.
  */
 final class ShardExpiry implements ExpirySweep.Node {
+  /**
+   * The number of deadlines that are read from the store at a time. A batch reads more while {@link
+   * #mayExtend} allows it.
+   */
   private static final int BATCH_KEYS = 100;
 
-  // A batch waits for one commit, as a write does, so it must hold more keys than all writers have
-  // under way.
+  // The limits of a batch. A batch takes one commit, as a client's write does. To keep up with the
+  // writers, it must therefore hold more keys than all of them together have in flight.
   private static final int MAX_BATCH_KEYS = 5_000;
   private static final long MAX_BATCH_BYTES = 256 << 10;
 
   /** After this time the other shards get their turn. */
   private static final long MAX_BATCH_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  /** The longest time between two CLOCK operations that the sweep logs. */
+  /**
+   * The longest time between two <i>marks</i> while any key has a deadline. A mark is a CLOCK
+   * operation in the log. It records the shard's time, and lets the stores drop the deadlines up to
+   * that time.
+   */
   private static final long MARK_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
   /**
-   * Most turns search only this far ahead for the first deadline, because a longer search may have
-   * to skip many deleted ones.
+   * How far ahead a near look searches. Most looks are near, because a far look may have to skip
+   * many deleted deadlines.
    */
   private static final long NEAR_MILLIS = 10_000;
 
+  /** The number of near looks after a far look that has found a deadline. */
   private static final int TURNS_PER_FAR_LOOK = 300;
 
   /**
@@ -52,12 +66,16 @@ final class ShardExpiry implements ExpirySweep.Node {
   private static final long HURRY_MILLIS = 400;
 
   private final Shard shard;
+  /** Computes the rate limit for puts with a time to live, while the sweep is behind. */
   private final SweepRate rate = new SweepRate();
   private final ReplyLane lane;
   private final NodeMetrics metrics;
   private final ExpirySweep sweep = new ExpirySweep(this, BATCH_KEYS, MARK_MILLIS);
 
-  /** The log end offset at which no key had a deadline. Sweeps are skipped until the log grows. */
+  /**
+   * The log end offset at which a far look found no deadline at all; otherwise -1. Turns are
+   * skipped until the log grows.
+   */
   private long nothingUntilOffset = -1;
 
   /** The earliest deadline that the last search found; {@link Long#MAX_VALUE} for none. */
@@ -66,7 +84,7 @@ final class ShardExpiry implements ExpirySweep.Node {
   /** When the current turn began. */
   private long beganNanos;
 
-  /** The searches within {@link #NEAR_MILLIS} that remain before the next unlimited one. */
+  /** The near looks that remain before the next far look. */
   private int nearLooksLeft;
 
   private final Consumer<ShardExpiry> onLate;
@@ -83,6 +101,7 @@ final class ShardExpiry implements ExpirySweep.Node {
 
   void turn() {
     long end = shard.status().logEndOffset();
+    // A new mark is needed if the wall clock has been set, even if no key has a deadline.
     boolean needsMark = sweep.onClocks(shard.wallMillis(), System.nanoTime());
     if (end == nothingUntilOffset && !needsMark && sweep.lateMillis() == 0) {
       return;
@@ -91,6 +110,7 @@ final class ShardExpiry implements ExpirySweep.Node {
     sweep.turn();
     report(0, 0);
     shard.hurryForSweep(sweep.hasWorkWithin(HURRY_MILLIS));
+    // A look sees only the store, so it must wait until the store has caught up with the log.
     if (shard.status().appliedOffset() >= end) {
       boolean isFar = nearLooksLeft-- <= 0;
       long until = isFar ? Long.MAX_VALUE - 1 : shard.clock().at(beganNanos) + NEAR_MILLIS;
@@ -159,6 +179,14 @@ final class ShardExpiry implements ExpirySweep.Node {
     report(expired, sweep.hasMore() ? deadlines : 0); // only full batches show its speed
   }
 
+  /**
+   * Updates the metrics, and tells the shard how late the sweep is and how fast it may acknowledge
+   * puts with a time to live.
+   *
+   * @param expired the number of keys that the last batch found expired
+   * @param deadlines the number of deadlines that the batch handled, from which the sweep's speed
+   *     is measured; 0 if it was not a full batch
+   */
   private void report(int expired, int deadlines) {
     long lateMillis = sweep.lateMillis();
     metrics.shard(shard.number()).expired(expired, lateMillis);

@@ -16,19 +16,24 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads that may wait for the disk. A reader thread performs reads until none is left.
+ * The queue of reads that may have to wait for the disk, and the reader threads that work it off. A
+ * reader performs reads until none is left.
  *
- * <p>A reader first announces the keys of the next few dozen reads to their stores, so that the
- * disk reads their blocks at once ({@link HintBatch}). Such reads hardly sleep, and one thread does
- * them faster than many. A further thread therefore starts only if the queue is long, or if a read
- * may sleep: it has no hint, or the disk is slow in spite of the hints.
+ * <p>A reader first <i>announces</i> the keys of the next few dozen reads to their stores ({@link
+ * HintBatch}). The stores pass the blocks of those keys to the kernel as <i>hints</i>, so that the
+ * disk fetches them in parallel. A hinted read seldom <i>sleeps</i>, that is, blocks its thread on
+ * the disk, and one thread does such reads faster than many. A further thread therefore starts only
+ * if the queue is long, or if a read may sleep: it has no hint, or the disk is slow in spite of the
+ * hints.
  *
- * <p>While reads are waiting, the threads gather those that are done into one group. The group
- * shares a message to the client, which costs more than a read. A read is held for only a fraction
- * of its time in the queue, so there is no delay without a queue.
+ * <p>Sending a message to the client costs more than a read. So while further reads are waiting,
+ * those that are done are <i>held</i>, and then finished as one <i>group</i>, whose answers can
+ * share a message. A read is held for only a fraction of the time that it spent in the queue, so
+ * there is no delay without a queue.
  *
- * <p>The queue sheds load as a {@link WorkQueue}. It needs no limit of its own, because each call
- * holds a share of the node's bytes in flight.
+ * <p>Under overload, a {@link WorkQueue} <i>sheds</i> (refuses) the reads that would be served too
+ * late for their deadlines. The queue needs no limit on its length, because admission control
+ * charges each call to the node's memory budget.
  */
 public final class DiskReads implements Executor {
 
@@ -79,7 +84,10 @@ public final class DiskReads implements Executor {
   /** A read that takes this long for each key shows that the disk is behind the hints. */
   private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-  /** A shorter queue is not searched for abandoned reads. */
+  /**
+   * The queue length at which the queue is first <i>swept</i>: searched for abandoned reads, whose
+   * calls have ended.
+   */
   private static final int FIRST_SWEEP = 1_024;
 
   private final Executor readers;
@@ -87,16 +95,23 @@ public final class DiskReads implements Executor {
   private final LongSupplier nanoTime;
   private final Predicate<HintBatch> prefetch;
 
-  /** For each reader thread, when its current read began; 0 if the slot is free. */
+  /**
+   * One slot for each reader at work, with the time at which its current read began; 0 if the slot
+   * is free. The lowest bit of a time is set, so that it is never 0.
+   */
   private final AtomicLongArray began;
 
   private final Runnable startReaderIfNeeded = this::startReaderIfNeeded;
 
   // Guarded by this
   private final WaitingReads waiting = new WaitingReads();
+  /** Decides which reads to shed, from the waits of those that were served. */
   private final WorkQueue rule = new WorkQueue(Limit.READ_QUEUE);
+  /** The queue length at which the next sweep is due. */
   private int nextSweep = FIRST_SWEEP;
+  /** The group: the reads that are done, but not finished yet. */
   private final List<DiskRead> held = new ArrayList<>();
+  /** When the group must be finished, which is the earliest limit of any read in it. */
   private long dueNanos;
   private boolean isClosed;
 
@@ -188,7 +203,11 @@ public final class DiskReads implements Executor {
     }
   }
 
-  /** Abandoned reads are charged to nobody, and would pile up behind a disk that hangs. */
+  /**
+   * Removes the abandoned reads if the queue has grown enough. Their calls have returned their
+   * bytes to the memory budget, so nothing else would keep them from piling up behind a disk that
+   * hangs.
+   */
   private void maybeSweep(long nowNanos) {
     if (waiting.size() >= nextSweep) {
       int removed = waiting.removeAbandoned();
@@ -198,14 +217,23 @@ public final class DiskReads implements Executor {
     }
   }
 
-  /** Also call it periodically, for the reads that wait behind one that hangs. Any thread. */
+  /**
+   * Starts another reader if the queue needs one. It must also be called periodically, for the
+   * reads that wait behind one that hangs. May be called from any thread.
+   */
   void startReaderIfNeeded() {
     if (addsReader(waitMillis() > 0)) {
       startReader();
     }
   }
 
-  /** Returns true if the caller must start a reader, which counts from now on. */
+  /**
+   * Returns true if the caller must start a reader, which is counted in {@link #atWork} from now
+   * on. If reads may sleep, any waiting read justifies another reader. Otherwise only a queue that
+   * is too long for the present readers does.
+   *
+   * @param isStalled true if a read under way has already taken a millisecond
+   */
   private synchronized boolean addsReader(boolean isStalled) {
     int readsInHand = maySleep || isStalled ? 0 : atWork * READS_PER_READER;
     boolean isNeeded = atWork < maxReaders && waiting.size() > readsInHand;
@@ -229,6 +257,9 @@ public final class DiskReads implements Executor {
     }
   }
 
+  /**
+   * The task of a reader thread. It runs until the queue is empty, or the other readers suffice.
+   */
   private void readAll() {
     do {
       long nowNanos = nanoTime.getAsLong();
@@ -294,7 +325,11 @@ public final class DiskReads implements Executor {
     return true;
   }
 
-  /** Adds a read to the group. Returns true if the group is due. */
+  /**
+   * Adds a read that is done to the group. Returns true if the group must be finished now.
+   *
+   * @param patienceNanos the longest time for which this read may be held
+   */
   private synchronized boolean hold(DiskRead read, long nowNanos, long patienceNanos) {
     if (held.isEmpty() || nowNanos + patienceNanos - dueNanos < 0) {
       dueNanos = nowNanos + patienceNanos;

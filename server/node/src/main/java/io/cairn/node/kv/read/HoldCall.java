@@ -28,17 +28,24 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A leader's part of a snapshot read: one call of {@code Moments/Hold}. It briefly pauses the
- * writes of the range's shards that this node leads, and opens a cursor at the end of each log (its
- * <i>bound</i>). However the call ends, the writes resume and unread cursors are closed.
+ * One leader's part of a snapshot read over several shards: a call of the gRPC method {@code
+ * Moments/Hold}. It briefly pauses the writes of the range's shards that this node leads. While all
+ * leaders are paused, the ends of their logs (the <i>bounds</i>) form a consistent snapshot, which
+ * the API calls a <i>moment</i>. This call opens a cursor at each of its bounds, and leaves it in
+ * {@link HeldCursors} for the scan that follows. However the call ends, the writes resume and
+ * unread cursors are closed.
  *
- * <p>The coordinating {@link SnapshotReadCall} sends three requests, and each starts the next step:
- * wait for this node's permission to pause, pause and report the bounds, and resume. Each request
- * is answered when its step is complete.
+ * <p>The coordinating {@link SnapshotReadCall} sends the same request three times. Each request
+ * starts the next {@link Step}, and is answered when that step is complete.
  */
 final class HoldCall implements StreamObserver<HoldRequest>, WritePauseLimiter.Waiter {
 
-  /** The state that all these calls of a node share. */
+  /**
+   * The state that all these calls of a node share.
+   *
+   * @param turns lets one call at a time pause the node's writes, which is that call's <i>turn</i>
+   * @param pauses the metric of how long writes were paused
+   */
   record Shared(
       CallContext callContext,
       RequestValidator checks,
@@ -48,10 +55,15 @@ final class HoldCall implements StreamObserver<HoldRequest>, WritePauseLimiter.W
 
   /** The step that was asked for last. */
   private enum Step {
+    /** No request has arrived yet. */
     NONE,
+    /** Waits for this call's turn to pause writes. */
     WAIT,
+    /** Pauses the shards, and answers with their bounds. */
     PAUSE,
+    /** Resumes the writes. Answers when each shard has confirmed its pause, and has its cursor. */
     RESUME,
+    /** The call has ended. */
     END
   }
 
@@ -61,6 +73,7 @@ final class HoldCall implements StreamObserver<HoldRequest>, WritePauseLimiter.W
           "Send the request three times, each after the answer to the one before.");
 
   private final Shared node;
+  /** Pauses and resumes the shards that this node leads. */
   private final LeaderPause leaders;
   private final ServerCallStreamObserver<HoldResponse> caller;
 
@@ -73,17 +86,24 @@ final class HoldCall implements StreamObserver<HoldRequest>, WritePauseLimiter.W
   /** Cleanups that cancel or close the cursors when the call ends. */
   private final List<Runnable> atEnd = new ArrayList<>();
 
+  /** The bounds for the next answer. */
   private final List<Seen> bounds = new ArrayList<>();
   private Step step = Step.NONE;
   private HoldRequest request = HoldRequest.getDefaultInstance();
 
-  /** The number of events that the answer to this step waits for. */
+  /**
+   * The number of events that must still happen before the current step is answered. WAIT awaits
+   * the turn, and PAUSE one bound for each shard. RESUME awaits each cursor that is not open yet,
+   * and each shard's confirmation that it still leads and has stayed paused.
+   */
   private int awaited;
 
+  /** The number of cursors that were requested, but are not open yet. */
   private int unopenedCursors;
 
   /**
-   * @param cut a number that no other cut has in this process
+   * @param cut identifies this pause to the replicas. No other pause in this process, for a
+   *     snapshot read or a backup, may have the same number.
    */
   HoldCall(Shared node, long cut, ServerCallStreamObserver<HoldResponse> caller) {
     this.node = node;
@@ -166,6 +186,10 @@ final class HoldCall implements StreamObserver<HoldRequest>, WritePauseLimiter.W
     countDown();
   }
 
+  /**
+   * Keeps a cursor for the scan. Fails the call if the cursor could not be opened exactly at the
+   * shard's bound.
+   */
   private void onCursor(Shard shard, ScanRange range, Seen read, @Nullable StoreCursor stored) {
     if (stored == null || step == Step.END || stored.appliedOffset() != read.getOffset()) {
       if (stored != null) {
@@ -213,6 +237,7 @@ final class HoldCall implements StreamObserver<HoldRequest>, WritePauseLimiter.W
     }
   }
 
+  /** Fails the call with a retryable error that names the shard. */
   private void drop(Shard shard, String why) {
     fail(SnapshotReadCall.obstacle("Shard " + shard.number() + " " + why));
   }

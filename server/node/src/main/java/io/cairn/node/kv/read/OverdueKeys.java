@@ -22,20 +22,24 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes the <i>overdue</i> keys that a read has met: keys that have expired, but that the expiry
- * sweep has not deleted yet. The read leaves them out, and a STRONG or session read answers only
- * after their deletion is committed. So no failover, clock or merge can bring such a key back, and
- * the log remains the only record of what has expired.
+ * Deletes the <i>overdue</i> keys that a read has met: keys that have expired, but that the
+ * background sweep has not deleted yet. The read leaves them out, and a STRONG or session read
+ * answers only after their deletion is committed. So no failover, clock or merge can bring such a
+ * key back, and the log remains the only record of what has expired.
  *
- * <p>A {@code ReplicaStatus.Due} is the threshold: keys that expire by its time are overdue.
+ * <p>A clock alone cannot tell that a key has expired, because a write that <i>renewed</i> the key
+ * in time, by giving it a later expiry, may still be on its way into the log. Reads therefore use a
+ * <i>threshold</i> ({@code ReplicaStatus.Due}), which has a time and an end offset. Every write
+ * that was accepted before the time lies below the offset. So in data that reaches the offset, keys
+ * that expire by the time are overdue.
  */
 record OverdueKeys(Shard shard, ReplyLane lane, Executor readers, Answers answers) {
   /** A STRONG read shows no key that expired this long ago. The manual promises a second. */
   private static final long LATE_MILLIS = 900;
 
   /**
-   * Replaces the end offset of a threshold that was taken from the clock. A write that renewed a
-   * key before that time may still be on its way into the log.
+   * Stands in for the end offset of a threshold that was taken from the clock alone. A key that is
+   * overdue by such a threshold may have been renewed by a write that the read did not see.
    */
   private static final long UNPROVEN = -1;
 
@@ -45,9 +49,11 @@ record OverdueKeys(Shard shard, ReplyLane lane, Executor readers, Answers answer
   }
 
   /**
-   * Returns the threshold for a STRONG get. The replica's own threshold stands still while the node
-   * is paused or its commits stall, and a new epoch begins without one. The read then goes by the
-   * clock, and {@link #delete} confirms that the keys are gone.
+   * Returns the threshold for a STRONG get. That is normally the one that the replica maintains.
+   * But the replica's threshold stands still while the node is paused or its commits stall, and a
+   * new epoch begins without one. If it is more than {@link #LATE_MILLIS} behind, the read takes an
+   * {@link #UNPROVEN} threshold from the clock, and {@link #delete} confirms that the keys are
+   * gone.
    *
    * @param known {@link ReplicaStatus#overdue} from before the read
    */
@@ -57,12 +63,18 @@ record OverdueKeys(Shard shard, ReplyLane lane, Executor readers, Answers answer
   }
 
   /**
-   * Returns the time by which keys are overdue in a snapshot that the leader has granted. It is
-   * final: a replica's last tick is never as old as {@link #LATE_MILLIS} when it takes a read, the
-   * snapshot has all writes from before that tick, and later ones find these keys expired. So what
-   * happens to a key after the snapshot does not matter.
+   * Returns the threshold for a snapshot that the leader has granted: {@link #LATE_MILLIS} before
+   * the snapshot was asked for. No key is overdue while the shard cannot be written, or while its
+   * clock is only a guess after a restart.
+   *
+   * <p>No write outside the snapshot can have renewed a key that is overdue by this threshold. The
+   * replica reads its clock at periodic <i>ticks</i>, and when it takes a read, its last tick is
+   * never as old as {@link #LATE_MILLIS}. So the key had expired by that tick. The snapshot has all
+   * writes from before the tick, and a write after the tick finds the key expired. What happens to
+   * the key after the snapshot therefore does not matter.
    *
    * @param askedNanos a time before the leader was asked for the snapshot
+   * @param endOffset the offset below which the snapshot has everything
    */
   static ReplicaStatus.Due forSnapshot(Shard shard, long askedNanos, long endOffset) {
     long epoch = shard.status().epoch();
@@ -74,7 +86,7 @@ record OverdueKeys(Shard shard, ReplyLane lane, Executor readers, Answers answer
   /**
    * Deletes the keys, without blocking. A key that was written again meanwhile stays.
    *
-   * @param overdue by which the keys were found overdue
+   * @param overdue the threshold by which the read found the keys overdue
    * @param then gets null when they are gone, or why the read must be refused; on any thread
    */
   void delete(List<Key> keys, ReplicaStatus.Due overdue, Consumer<@Nullable FailureStatus> then) {
@@ -94,8 +106,9 @@ record OverdueKeys(Shard shard, ReplyLane lane, Executor readers, Answers answer
       then.accept(answers.ofUnread(failed));
       return;
     }
-    // This guard writes nothing itself. Before the replica evaluates a guard, it deletes each of
-    // the guard's keys that was due at its last tick.
+    // A guard is a conditional write. Before the replica evaluates one, it deletes each of the
+    // guard's keys that had expired by its last tick. That is all that is needed here, so this
+    // guard's condition always fails, and NotMet is the expected result.
     WriteGuard guard =
         new WriteGuard(lookup, List.of(Operation.expire(keys.get(0))), newest -> null);
     OwnWrite.propose(
@@ -105,23 +118,25 @@ record OverdueKeys(Shard shard, ReplyLane lane, Executor readers, Answers answer
         result -> {
           switch (result) {
             case WriteResult.NotMet decided when decided.epoch() == overdue.epoch() -> {
+              // The replica has updated the lookup, so these are the keys that still exist.
               List<PendingTail.Entry> left =
                   IntStream.range(0, lookup.count())
                       .mapToObj(lookup::found)
                       .filter(Objects::nonNull)
                       .toList();
               if (left.stream().anyMatch(entry -> entry.isDue(overdue.millis()))) {
-                // A transaction has read it.
+                // A key is still there although it is due: a transaction has read and locked it.
                 then.accept(answers.of(WriteResult.Refusal.LOCKED, shard));
               } else if (!left.isEmpty() && overdue.endOffset() == UNPROVEN) {
-                // It may have been renewed in time, so the read must look again.
+                // A key may have been renewed before it expired, so the read must be repeated.
                 then.accept(answers.of(WriteResult.Refusal.NOT_SERVING, shard));
               } else {
                 awaitCommit(decided, then);
               }
             }
             case WriteResult.LookAgain _ -> {
-              // Smaller lookups take less time, so that a busy store no longer overtakes them.
+              // The lookup was too old when it reached the replica: newer writes had already left
+              // the pending tail. Fewer keys are looked up faster, which makes that less likely.
               deleteInHalves(keys, overdue, then);
             }
             case WriteResult.Refused refused ->

@@ -38,7 +38,16 @@ import org.jspecify.annotations.Nullable;
  * A read of one key. It looks into the pending tail first, then into the store's memory, then on
  * the store's disk. It changes threads only for the disk, or to wait.
  *
- * <p>A STRONG read waits until what it saw is committed, so that its answer can never be lost.
+ * <p>An EVENTUAL read answers at once. A STRONG read answers only when it is <i>certain</i>: what
+ * it saw is committed, so that the answer can never be lost, and no other replica has led the shard
+ * meanwhile. The leader knows the latter at once if it holds a read lease, or if it <i>leads
+ * alone</i>, which means that no other replica could be elected. Otherwise it needs a <i>round</i>:
+ * a heartbeat that it sends after the read has arrived, and that all electable followers
+ * acknowledge. A <i>session read</i> may be served by any replica that has everything that its
+ * client has seen.
+ *
+ * <p>A {@code pendingOffset} is the offset of the operation that the read found in the pending
+ * tail, or {@link ReadBarrier#NOTHING_PENDING} if it read the store, which has only committed data.
  */
 public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskRead {
   private final Answers answers;
@@ -60,12 +69,15 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
   // once.
   private ReplicaStatus status;
   private long epoch;
+  /** The number of rounds that the replica had begun. Any later round serves this read. */
   private long round;
   private boolean ledAlone;
 
   private @Nullable SessionRead session;
+  /** True if the read has already waited for a transaction; see {@link #mustWait}. */
   private boolean waited;
   private @Nullable EarlyRound earlyRound;
+  /** Keys that expire by this time count as absent, even if they have not been deleted yet. */
   private ReplicaStatus.Due overdue = ReplicaStatus.NOTHING_OVERDUE;
   private @Nullable Value found;
 
@@ -221,8 +233,10 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
   }
 
   /**
-   * A quick read asks for its round at once, so that the network and the disk work at the same
-   * time. Slow reads share the round that the first of them asks for when it ends.
+   * Queues the read for a reader thread. If the read needs a round and the disk is answering
+   * quickly, it asks for the round now, so that the network and the disk work at the same time. If
+   * the disk is slow, the read asks only afterwards. By then a round that another read has asked
+   * for has often made it certain too, so slow reads share their rounds.
    */
   private void readFromDisk() {
     if (!isCertain(ReadBarrier.NOTHING_PENDING) && diskReads.isQuick()) {
@@ -233,9 +247,9 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
   }
 
   /**
-   * A round with the followers that a read asks for before it goes to the disk. Both run at the
-   * same time, and the one that ends last goes on with the call, whether the round was confirmed or
-   * refused.
+   * A round that a read asks for before it goes to the disk. The round and the disk read run at the
+   * same time, and whichever ends last continues the call. The round's own result is not used: the
+   * call checks again whether the read is certain, and if not, waits for the replica as usual.
    */
   private final class EarlyRound extends PendingRead {
     private final AtomicBoolean hasOneEnded = new AtomicBoolean();
@@ -252,6 +266,7 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
       return hasOneEnded.getAndSet(true);
     }
 
+    /** Notes the end of the round. Returns true if the disk read has ended before. */
     @Override
     protected boolean takesAnswer() {
       return hasOneEnded.getAndSet(true);
@@ -383,6 +398,7 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
     }
   }
 
+  /** Answers if the read is certain, and otherwise asks the replica to call back when it is. */
   private void respondOrAsk(long pendingOffset) {
     if (isCertain(pendingOffset)) {
       onReadable();
@@ -395,7 +411,9 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
     if (session != null ? session.mayAnswer(pendingOffset) : level == Consistency.EVENTUAL) {
       return true;
     }
-    // The store that was read must be that of the replica whose leadership is confirmed.
+    // A confirmed later round is as good as having led alone. The status objects are compared
+    // because the shard's replica may have been replaced, and the store that was read must be that
+    // of the replica whose leadership is confirmed.
     boolean hasLed = ledAlone || status.hasLedAfter(round);
     return status.equals(shard.status())
         && ReadRule.mayAnswer(status, epoch, hasLed, pendingOffset, System::nanoTime);

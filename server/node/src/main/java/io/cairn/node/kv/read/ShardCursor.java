@@ -24,10 +24,16 @@ final class ShardCursor implements AutoCloseable {
   private final Shard shard;
   private final ShardClock clock;
 
-  /** The cluster's time of day minus the shard's clock, which setting a wall clock never moves. */
+  /**
+   * Converts an expiry time to a time of day. Expiry times are on the shard's own clock, which is
+   * monotonic: setting a wall clock does not move it.
+   */
   private final long wallOffsetMillis;
 
-  /** The threshold by which an entry counts as expired; see {@link OverdueKeys}. */
+  /**
+   * Entries that expire by this time are <i>overdue</i>: they count as expired, although they have
+   * not been deleted yet.
+   */
   private final ReplicaStatus.Due overdue;
 
   private final @Nullable TailCopy tail;
@@ -66,6 +72,8 @@ final class ShardCursor implements AutoCloseable {
     this.shard = shard;
     clock = shard.clock();
     wallOffsetMillis = shard.wallMillis() - clock.at(System.nanoTime());
+    // A write below overdue.endOffset() may have given a key a later expiry. A cursor that could
+    // lack such a write must not treat any key as overdue.
     boolean hasAllRenewals = tail != null || stored.appliedOffset() >= overdue.endOffset();
     this.overdue = hasAllRenewals ? overdue : ReplicaStatus.NOTHING_OVERDUE;
     this.reverse = reverse;
@@ -100,6 +108,7 @@ final class ShardCursor implements AutoCloseable {
       if (newer == null && !storeHasRecord) {
         return false;
       }
+      // Negative if the pending operation comes first, and 0 if it replaces the stored record.
       int order = newer == null ? 1 : storeHasRecord ? compare(newer.key(), stored.key()) : -1;
       if (order <= 0 && newer != null) {
         currentPending = pending.removeFirst();

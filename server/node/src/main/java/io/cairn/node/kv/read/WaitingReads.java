@@ -10,16 +10,22 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queue of {@link DiskReads}. The keys of its first few dozen reads have been announced to
- * their stores. Those reads stay in the queue, so that any reader can take them, and so that their
- * wait still counts for load shedding. Not thread-safe.
+ * The queue of {@link DiskReads}. The keys of its first few dozen reads have been <i>announced</i>:
+ * their stores have been asked to prefetch them, so that the disk fetches their blocks in parallel.
+ * Those reads stay in the queue, so that any reader thread can take them, and so that their wait
+ * still counts for load shedding. Not thread-safe.
  */
 final class WaitingReads {
 
-  /** A read, from its arrival until it is done. */
+  /** A read, from its arrival until it is done. That time is a span in its call's trace. */
   static final class Waiting extends Span {
     final DiskRead read;
+    /**
+     * The number of reads that had been served when this one arrived. Load shedding uses it to work
+     * out how many were served during this read's wait.
+     */
     final long ticket;
+    /** The number of keys that the read can announce; 0 if it names none. */
     final int keys;
     private boolean isAnnounced;
 
@@ -30,6 +36,7 @@ final class WaitingReads {
       keys = read.keyCount();
     }
 
+    /** True if the stores have been asked to prefetch keys of this read. */
     boolean isHinted() {
       return isAnnounced && keys > 0;
     }
@@ -43,6 +50,7 @@ final class WaitingReads {
       return read.deadlineNanos() != Long.MAX_VALUE && read.deadlineNanos() - nowNanos <= 0;
     }
 
+    /** Returns what the read counts towards {@code ANNOUNCED_KEYS}. */
     private int weight() {
       return Math.max(1, keys);
     }
@@ -56,6 +64,7 @@ final class WaitingReads {
 
   private final Queue<Waiting> announced = new ArrayDeque<>();
   private final Queue<Waiting> unannounced = new ArrayDeque<>();
+  /** The total weight of the reads in {@link #announced}. */
   private int announcedKeys;
 
   int size() {
@@ -76,8 +85,9 @@ final class WaitingReads {
   }
 
   /**
-   * Takes out the reads that the caller must announce now, and then give to {@link #onAnnounced}.
-   * Meanwhile no other reader can take them, because it would go to the disk before the hints do.
+   * Takes out the reads that the caller must announce now, and then put back with {@link
+   * #onAnnounced}. Meanwhile no other reader can take them, because it would read their blocks
+   * before the prefetch has begun.
    */
   List<Waiting> nextToAnnounce() {
     Waiting first = unannounced.peek();
