@@ -112,6 +112,7 @@ final class KeyCopy {
         .putBytes(record.value())
         .putLong(record.version())
         .putLong(record.modifiedMillis())
+        .putLong(record.expiryMillis())
         .hash()
         .asLong();
   }
