@@ -137,8 +137,8 @@ final class CertificateProblems {
    *
    * <ul>
    *   <li>Nothing is missing if the top is a root, or has the same issuer as the former top.
-   *   <li>An issuer is missing if the former chain had another certificate above the top, which the
-   *       renewal has left out.
+   *   <li>An issuer is missing if the former chain had the certificate that has signed the top,
+   *       which the renewal has left out.
    *   <li>If none of the node's trusted CAs is above the top, an issuer is missing only if the
    *       chain is a single certificate.
    *   <li>Otherwise an issuer is missing if each of those CAs is an intermediate with a further
@@ -152,7 +152,8 @@ final class CertificateProblems {
     }
     List<X509Certificate> known = Certificates.all(next.peers, next.clients);
     List<X509Certificate> issuers = CertificateAuthorities.above(known, top);
-    if (!CertificateAuthorities.above(former.chain, top).stream().allMatch(top::equals)) {
+    if (CertificateAuthorities.above(former.chain, top).stream()
+        .anyMatch(signer -> !signer.getPublicKey().equals(top.getPublicKey()))) {
       return true;
     }
     // Each CA counts as above itself, so a size above 1 means that there is a further one.

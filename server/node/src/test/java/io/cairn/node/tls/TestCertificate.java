@@ -100,6 +100,12 @@ public record TestCertificate(String name, KeyPair keys, String pem, String keyP
     return make(newName, this, left);
   }
 
+  /** Signs a new certificate for the key of an earlier one. */
+  public TestCertificate renew(String newName, TestCertificate earlier)
+      throws GeneralSecurityException {
+    return make(newName, earlier.keys, this, YEAR, List.of());
+  }
+
   /** Appends a certificate to the chain. */
   public TestCertificate with(TestCertificate issuer) {
     return new TestCertificate(name, keys, pem + issuer.pem, keyPem);
@@ -163,6 +169,15 @@ public record TestCertificate(String name, KeyPair keys, String pem, String keyP
       throws GeneralSecurityException {
     List<Trait> has = List.of(traits);
     String type = has.contains(Trait.RSA) || has.contains(Trait.SHORT_RSA) ? "RSA" : "EC";
+    KeyPairGenerator generator = KeyPairGenerator.getInstance(type);
+    int bits = has.contains(Trait.RSA) ? 2048 : has.contains(Trait.P384) ? 384 : 256;
+    generator.initialize(has.contains(Trait.SHORT_RSA) ? 1024 : bits);
+    return make(name, generator.generateKeyPair(), issuer, left, has);
+  }
+
+  private static TestCertificate make(
+      String name, KeyPair keys, @Nullable TestCertificate issuer, Duration left, List<Trait> has)
+      throws GeneralSecurityException {
     byte[] extension =
         hex(has.stream().map(trait -> trait.extension).collect(Collectors.joining()));
     if (Collections.disjoint(
@@ -176,10 +191,6 @@ public record TestCertificate(String name, KeyPair keys, String pem, String keyP
         has.contains(Trait.ONE_DAY)
             ? der(0x30, time(Duration.ZERO), time(day))
             : der(0x30, time(has.contains(Trait.NOT_YET_VALID) ? day : YEAR.negated()), time(left));
-    KeyPairGenerator generator = KeyPairGenerator.getInstance(type);
-    int bits = has.contains(Trait.RSA) ? 2048 : has.contains(Trait.P384) ? 384 : 256;
-    generator.initialize(has.contains(Trait.SHORT_RSA) ? 1024 : bits);
-    KeyPair keys = generator.generateKeyPair();
     byte[] signed =
         der(
             0x30,

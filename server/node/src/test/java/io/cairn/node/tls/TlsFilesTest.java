@@ -167,6 +167,18 @@ class TlsFilesTest {
   }
 
   @Test
+  void aRenewalUnderANewRootMayKeepItsKey() throws Exception {
+    TestCertificate second = authority.sign("second");
+    TestCertificate newRoot = TestCertificate.authority("new root");
+    write("peers", authority.pem() + newRoot.pem());
+    install(second);
+    assertUses("second");
+
+    install(newRoot.renew("third", second));
+    assertUses("third");
+  }
+
+  @Test
   void clientsNeedAnIntermediateThatTheNodesTrustAnyway() throws Exception {
     TestCertificate between = authority.signAuthority("between");
     write("peers", authority.pem() + between.pem());
