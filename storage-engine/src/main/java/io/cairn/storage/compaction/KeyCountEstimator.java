@@ -46,8 +46,10 @@ public final class KeyCountEstimator {
   private static final int MAX_HALVINGS = 256;
 
   private static final int ATTEMPTS = 3;
+
   /** The number of samples in the files, and also in memory. */
   private static final int SAMPLES = 32;
+
   private static final int SAMPLE_KEYS = 128;
   private static final int SAMPLE_BYTES = 64 << 10;
 

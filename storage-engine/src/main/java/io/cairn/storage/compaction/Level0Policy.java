@@ -68,6 +68,7 @@ public final class Level0Policy {
 
   // Guarded by this
   private int trigger; // the files that start a compaction: depth, or fewer to compact early
+
   /** The oldest file of level 0 at the last check. If it changes, level 0 has been compacted. */
   private String oldestFile = "";
 

@@ -48,12 +48,16 @@ public final class SalvageReader implements Closeable {
 
   /** The scratch folder with the links to the store's files. */
   private final Path copy;
+
   private final long logStartOffset;
   private final Consumer<String> onDamage;
+
   /** The tables that can be opened, although they may have bad blocks. */
   private final List<TableFile> readable = new ArrayList<>();
+
   /** The tables that are missing or cannot be opened. */
   private final List<TableFile> unreadable = new ArrayList<>();
+
   /**
    * What could be read of the column family {@code meta}: the applied offset, the format, the clock
    * and the system entries.
@@ -71,6 +75,7 @@ public final class SalvageReader implements Closeable {
   private long loggedSequence = Long.MAX_VALUE;
 
   private boolean isIntact = true;
+
   /** True if {@link #meta} was read without a loss, and has the format version. */
   private boolean hasMeta;
 

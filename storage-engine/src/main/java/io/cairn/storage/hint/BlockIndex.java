@@ -21,6 +21,7 @@ final class BlockIndex {
 
   private final Directory parts;
   private final boolean isPartitioned;
+
   /**
    * The bytes of a sequence number that follow each key of the index: 8 or 0. Lookups ignore them.
    */

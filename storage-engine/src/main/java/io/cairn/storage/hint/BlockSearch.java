@@ -26,6 +26,7 @@ final class BlockSearch {
    * level, so at most one table of each run can have a key.
    */
   private final List<SortedRun> runs;
+
   private final HintMemory memory;
   private final TableReader reader;
   private final List<Block> found = new ArrayList<>();

@@ -43,6 +43,7 @@ final class Directory {
 
   private final int count;
   private final KeyHeads heads;
+
   /** All three sections of the list. */
   private final MemorySegment records;
 

@@ -42,8 +42,10 @@ public final class KeyReader {
 
   private final RocksHandles handles;
   private final StoreRows rows;
+
   /** Counts the gets, which decide how early level 0 is compacted. */
   private final ReadCost cost;
+
   private final Prefetcher prefetcher;
   private final LongAdder readNanos = new LongAdder();
 

@@ -51,15 +51,18 @@ final class Prefetcher {
   private final RocksDB db;
   private final Hints hints;
   private final StoreRows rows;
+
   /**
    * How many more batches get hints for all their keys, unless one of them needs the disk again.
    */
   private int hintedBatches;
+
   /**
    * How many of the coming gets bypass the block cache. Each hinted key adds one, and any get of
    * the store takes one, whatever its key.
    */
   private int uncachedGets;
+
   /** True if the last record that was read from RocksDB was too large for the row cache. */
   private boolean hasLargeValues;
 

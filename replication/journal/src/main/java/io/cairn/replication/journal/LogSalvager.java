@@ -49,6 +49,7 @@ public final class LogSalvager {
    * log's first record, which is 0 if there is none or it is unknown.
    */
   private final NavigableMap<Long, Long> epochEnds = new TreeMap<>();
+
   private final List<String> findings = new ArrayList<>();
   private boolean isEndKnown = true;
   private @Nullable LogRecord epochStart;

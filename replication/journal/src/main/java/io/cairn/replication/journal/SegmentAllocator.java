@@ -69,6 +69,7 @@ final class SegmentAllocator implements AutoCloseable {
    * This log's fraction of the budgets that all logs share. It grows with the log's recent writes.
    */
   private final ShardQuotas.Share share;
+
   private final RecentRecords recent;
   private final LogFailure failure;
   private final PreallocationPolicy zeroPolicy = new PreallocationPolicy();

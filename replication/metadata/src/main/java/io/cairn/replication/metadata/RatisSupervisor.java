@@ -51,6 +51,7 @@ final class RatisSupervisor implements AutoCloseable {
    * acknowledged. A start compares Ratis' files with it.
    */
   private final RaftHardState hardState;
+
   private final ClientId clientId = ClientId.randomId();
   private final ScheduledThreadPoolExecutor timer =
       new ScheduledThreadPoolExecutor(1, daemon("cairn-metadata-timer"));

@@ -82,6 +82,7 @@ final class LockWait implements OpenResources.Resource {
 
   /** The background writes that undo this wait's puts, or take it out of the queue. */
   private final List<CompletableFuture<?>> cleanups = new ArrayList<>();
+
   private @Nullable WatchStreams watch;
 
   /** True once the watch has begun, so that it misses no release. */

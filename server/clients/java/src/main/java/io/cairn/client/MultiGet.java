@@ -26,14 +26,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reads several keys. The values have the order of the keys, whichever nodes they are on.
  *
- * <p>The keys are split into parts, one for each node that must be asked. Each part is a
- * {@link Call}. If a node no longer leads all shards of its part, the part is replaced by one call
- * for each shard, which looks up that shard's leader.
+ * <p>The keys are split into parts, one for each node that must be asked. Each part is a {@link
+ * Call}. If a node no longer leads all shards of its part, the part is replaced by one call for
+ * each shard, which looks up that shard's leader.
  *
  * <p>The client limits its outstanding calls: {@code enter} takes a slot, and {@code leave} gives
- * it back. Reads that any replica may answer have slots of their own, which the argument
- * {@code !toLeaders} selects. The multi-get holds one slot until it has sent its parts, and only
- * that step can be refused. Each part then holds a slot until it ends.
+ * it back. Reads that any replica may answer have slots of their own, which the argument {@code
+ * !toLeaders} selects. The multi-get holds one slot until it has sent its parts, and only that step
+ * can be refused. Each part then holds a slot until it ends.
  *
  * @param <R> the result, which is made from the joined answers of all parts
  */

@@ -199,10 +199,10 @@ public final class Relay implements AutoCloseable {
   }
 
   /**
-   * Wraps a write that must return the key's previous value, which the protocol calls
-   * {@code found}. The answer to a retry lacks the value that an earlier attempt found. The caller
-   * does not know that the relay has retried, and would conclude that the key did not exist, so the
-   * call fails instead.
+   * Wraps a write that must return the key's previous value, which the protocol calls {@code
+   * found}. The answer to a retry lacks the value that an earlier attempt found. The caller does
+   * not know that the relay has retried, and would conclude that the key did not exist, so the call
+   * fails instead.
    *
    * @param isComplete true for an answer that is right even after a retry: it has the previous
    *     value, or says that the write's condition was not met

@@ -49,6 +49,7 @@ final class CutCall implements StreamObserver<CutRequest> {
 
   /** Tells whether this node knows of an unfinished restore. */
   private final BooleanSupplier isRestoring;
+
   private final LeaderPause leaders;
   private final ServerCallStreamObserver<CutResponse> caller;
   private final CutResponse.Builder answer;

@@ -76,6 +76,7 @@ public final class ClusterNode implements AutoCloseable {
 
   /** Keeps the records of the last restore point and of unfinished restores. */
   private final BackupNoteExchange notes;
+
   private final Access access;
 
   /** Compares this node's access file with those of the quorum's members. */

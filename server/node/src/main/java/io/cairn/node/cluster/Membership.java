@@ -85,11 +85,13 @@ final class Membership {
 
   /** Slows the ticks down while the node is idle (it <i>rests</i>), until it is disturbed. */
   private final IdleTimers idleTimers;
+
   private final FailStop failStop;
   private final NodeThread thread;
 
   /** True if this node is a member of the metadata quorum, or standalone. */
   private final boolean isVoter;
+
   private final ClusterMember member;
 
   /** Checksums of the metadata, which the quorum's members compare through their heartbeats. */
@@ -102,6 +104,7 @@ final class Membership {
 
   /** Reads the other nodes' clocks for {@link #clock}; null for a standalone node. */
   private final @Nullable ClockExchange clocks;
+
   private final NodeRegistrar registrar;
   private final AddressBook addresses; // used only by the cluster's thread
 
@@ -128,8 +131,8 @@ final class Membership {
   /**
    * @param endpoints addresses of this node: for other nodes (empty if there are none), then for
    *     clients
-   * @param firstStarts the start keys of the shards that this node proposes for a new cluster, which
-   *     it sends in its {@link Heartbeat}
+   * @param firstStarts the start keys of the shards that this node proposes for a new cluster,
+   *     which it sends in its {@link Heartbeat}
    */
   Membership(
       NodeConfig config,

@@ -50,6 +50,7 @@ final class PeerRouter implements ReplicaLinks, Repairer.Links, PeerNetwork.List
 
   /** This node's Raft server; stays null if the node is not a member of the metadata quorum. */
   private volatile @Nullable QuorumMember member;
+
   private volatile @Nullable Shards shards;
 
   /** Copies stores from other nodes; stays null on a standalone node. */

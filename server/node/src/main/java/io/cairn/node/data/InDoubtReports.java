@@ -28,14 +28,17 @@ import org.slf4j.LoggerFactory;
 public final class InDoubtReports {
   private static final Logger LOG = LoggerFactory.getLogger(InDoubtReports.class);
   private static final String SUFFIX = ".in-doubt";
+
   /** How long a settled report is still shown. */
   private static final long MENTIONED_NANOS = Duration.ofDays(1).toNanos();
 
   private record Settled(String sentence, long atNanos) {}
 
   private final Path folder;
+
   /** The text of each open report, by its file. */
   private final Map<Path, String> open = new ConcurrentSkipListMap<>();
+
   private final Map<Path, Settled> settled = new ConcurrentSkipListMap<>();
 
   /**

@@ -55,6 +55,7 @@ public final class ShardFolders {
 
   private final Path directory;
   private final String storeId;
+
   /** The list of shards. Guarded by this. */
   private final CommittedEnds ends;
 

@@ -48,8 +48,10 @@ public final class Admission {
   private final CountDownLatch empty = new CountDownLatch(1);
 
   private final List<Collection<? extends Results>> streams = new CopyOnWriteArrayList<>();
+
   /** The amount by which unread results raise the limit, as of the last {@link #onTick}. */
   private volatile long unreadBytes;
+
   private volatile boolean closed;
 
   public Admission(Account heap) {

@@ -86,8 +86,10 @@ public final class SlowCursors {
   private final long allowedBytes;
   private final long reserveBytes;
   private final LongSupplier nanos;
+
   /** Spaces the measurements out; see {@link #TIME_PARTS}. */
   private final DutyCycle measuring;
+
   private Map<OpenCursor, Reader> readers = new HashMap<>();
 
   /**

@@ -52,8 +52,10 @@ final class ForwardedCall<Q, R> extends FailureFilter<R> implements Runnable {
   private final Routing routing;
   private final ForwardingRule<Q, R> rule;
   private final Q request;
+
   /** The bytes that admission control has charged for the request. */
   private final long bytes;
+
   private final @Nullable Deadline deadline = Context.current().getDeadline();
 
   /** The write id that this node has added for the local attempt; null if it has added none. */

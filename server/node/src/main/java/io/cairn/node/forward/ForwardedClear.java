@@ -46,8 +46,10 @@ final class ForwardedClear extends CompletableFuture<ClearResponse> {
   private final Consistency level;
   private final long deadlineNanos;
   private final ClearResponse.Builder joined = ClearResponse.newBuilder();
+
   /** The number of parts that have succeeded. */
   private int parts;
+
   /** The part that was sent last, which {@link #cancel} cancels too. */
   private volatile @Nullable CompletableFuture<?> current;
 

@@ -219,8 +219,8 @@ final class QuorumBootstrap implements MemberHost {
    *       reveal an old copy of a disk, and a disk that was replaced.
    *   <li>whether an operator has removed the asker's node from the cluster (<i>forgotten</i> it).
    *   <li>the address of a <i>rival</i>: a running process with its node id and another disk.
-   *   <li>the version of the metadata at which each node has registered, from which {@link ForkCheck}
-   *       tells whether the two members have different histories of the metadata.
+   *   <li>the version of the metadata at which each node has registered, from which {@link
+   *       ForkCheck} tells whether the two members have different histories of the metadata.
    * </ul>
    */
   FoundingAnswer answer(int nodeId, UUID storeId) {

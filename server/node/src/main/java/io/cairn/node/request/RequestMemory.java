@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>While it arrives, it holds network buffers, which count towards {@link PartialRequests}.
  *       When those run short, <i>large</i> requests are refused first.
- *   <li>Once parsed it holds heap, which counts towards {@link OpenCalls} until the call ends or its
- *       service asks for the next request. An open call also has a fixed cost there.
+ *   <li>Once parsed it holds heap, which counts towards {@link OpenCalls} until the call ends or
+ *       its service asks for the next request. An open call also has a fixed cost there.
  * </ul>
  */
 public final class RequestMemory extends ServerStreamTracer {

@@ -260,7 +260,8 @@ final class Applier {
 
   /** True if the batch has reached the offset of a waiting request, and so must end here. */
   private boolean isAtRequestedOffset() {
-    return isAwaited() && cursorRequests.stream().anyMatch(request -> request.offset <= writer.endOffset());
+    return isAwaited()
+        && cursorRequests.stream().anyMatch(request -> request.offset <= writer.endOffset());
   }
 
   /** Answers the requests whose offset the store has reached. The batch must have been applied. */
@@ -272,7 +273,9 @@ final class Applier {
           // Records are applied whole. If the last one spans offsets 10 to 20, a request for 15
           // gets the store at 20. In all other cases the store must be exactly at the requested
           // offset.
-          openCursor(request, lastBaseOffset >= 0 && lastBaseOffset < request.offset ? end : request.offset);
+          openCursor(
+              request,
+              lastBaseOffset >= 0 && lastBaseOffset < request.offset ? end : request.offset);
         }
       }
     }

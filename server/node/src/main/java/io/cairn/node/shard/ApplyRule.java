@@ -16,8 +16,8 @@ import java.util.function.LongSupplier;
  *   <li>They are applied at every tick while the shard is in a <i>hurry</i> ({@link #HURRY_TICKS}),
  *       or while the <i>sweep</i>, the leader's deletion of expired keys, needs them. The sweep
  *       finds keys only in the store.
- *   <li>A <i>stream</i>, a sustained flow of writes, gets large batches, which the store sorts. That
- *       is switched off after a scan, because a long pending tail slows scans down.
+ *   <li>A <i>stream</i>, a sustained flow of writes, gets large batches, which the store sorts.
+ *       That is switched off after a scan, because a long pending tail slows scans down.
  *   <li>Otherwise a few of the node's shards may apply a small batch at each tick. With many busy
  *       shards, the others wait for up to a second.
  * </ul>

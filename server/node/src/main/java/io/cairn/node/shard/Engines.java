@@ -24,12 +24,14 @@ import org.jspecify.annotations.Nullable;
  * and tests substitute implementations that fail. The methods use these terms:
  *
  * <ul>
- *   <li>A <i>commit mark</i> is the epoch and the offset up to which a log is known to be committed.
+ *   <li>A <i>commit mark</i> is the epoch and the offset up to which a log is known to be
+ *       committed.
  *   <li>A <i>history</i> lists the end offset of each epoch of a log. Comparing two histories shows
  *       whether one replica has operations that the other lacks.
- *   <li>Files are <i>set aside</i> by moving them to a folder of their own instead of deleting them,
- *       so that an operator can salvage their keys.
- *   <li>Records are <i>cut off</i> when a follower truncates its log, because its leader lacks them.
+ *   <li>Files are <i>set aside</i> by moving them to a folder of their own instead of deleting
+ *       them, so that an operator can salvage their keys.
+ *   <li>Records are <i>cut off</i> when a follower truncates its log, because its leader lacks
+ *       them.
  * </ul>
  */
 public interface Engines extends AutoCloseable {

@@ -20,9 +20,9 @@ import java.util.function.Consumer;
  * responses to successful writes. A follower delays the report that its log is durable, and
  * therefore its <i>acknowledgements</i> to the leader. To the protocol these look like a slow
  * network and a slow disk. While the sweep that deletes expired keys is late, a leader also delays
- * the confirmations of new keys with a TTL. Each of the three delays has its own {@link Throttle}, a
- * queue that lets its items out at a limited rate. A throttle is <i>open</i> while it has no limit
- * and holds nothing, and is then bypassed.
+ * the confirmations of new keys with a TTL. Each of the three delays has its own {@link Throttle},
+ * a queue that lets its items out at a limited rate. A throttle is <i>open</i> while it has no
+ * limit and holds nothing, and is then bypassed.
  */
 final class Pacing {
   /**

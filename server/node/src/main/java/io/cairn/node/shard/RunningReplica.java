@@ -416,8 +416,8 @@ final class RunningReplica {
 
   /**
    * Flushes the store when the log has grown enough since the last flush, or is {@linkplain
-   * ShardLog#isAtRest idle}. Then the log may delete the flushed records. Also saves the
-   * committed offset once a minute. Called by one thread at a time; may take long.
+   * ShardLog#isAtRest idle}. Then the log may delete the flushed records. Also saves the committed
+   * offset once a minute. Called by one thread at a time; may take long.
    *
    * @param soonSplit true if the shard is about to be split. During the split, calls wait for a
    *     final flush, so the store is flushed more often beforehand.

@@ -129,7 +129,8 @@ public final class Shards {
     }
     shards.runtime.start();
     shards.held().forEach(shard -> shard.slot().held().start());
-    // Until the metadata arrives, the table needs some shard that refuses the requests, even if this
+    // Until the metadata arrives, the table needs some shard that refuses the requests, even if
+    // this
     // node holds none.
     shards.shard(0);
     shards.table = ShardTable.unknown(shards.known.values());

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>The copy does not fit beside the old store, or fits only by using the disk's reserve, and
  *       deleting the old store would make up the difference.
- *   <li>The replica {@linkplain ReplicaRepairs#isDispensable is dispensable}: it is out of sync, and
- *       two other replicas run and are in sync.
+ *   <li>The replica {@linkplain ReplicaRepairs#isDispensable is dispensable}: it is out of sync,
+ *       and two other replicas run and are in sync.
  *   <li>The copy has every write that the replica may have acknowledged.
  * </ul>
  *

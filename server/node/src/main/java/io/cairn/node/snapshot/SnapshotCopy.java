@@ -44,14 +44,17 @@ final class SnapshotCopy implements AutoCloseable {
   private final Path directory;
   private final LogPins.Pin pin;
   private final ReplicaLog log;
+
   /** Where the copy ends in the log: its applied offset, and the last record's CRC and epoch. */
   private final Shard.Copy position;
+
   private final List<String> files;
 
   /** By file name, the leading bytes that the receiver already has, and that are not sent. */
   private Map<String, Long> reusedBytes = Map.of();
 
   private final long totalBytes;
+
   /**
    * The epochs of the shard's log, and where each ends. The receiver compares them with its own, to
    * learn whether replacing its replica could lose writes.

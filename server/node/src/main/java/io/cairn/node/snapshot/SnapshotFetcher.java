@@ -106,13 +106,18 @@ public final class SnapshotFetcher implements AutoCloseable {
   private final MetadataQuorum quorum;
   private final Replicas replicas;
   private final FailStop failStop;
+
   /** Identifies this node and its process in each request. */
   private final Hello hello;
+
   private final Limits limits;
+
   /** The gRPC context of all calls, so that {@link #close} can cancel a running one. */
   private final Context.CancellableContext context = Context.ROOT.withCancellation();
+
   /** By shard, the copies that have begun, and are neither complete nor given up. */
   private final Map<Integer, SnapshotTransfer> unfinished = new ConcurrentSkipListMap<>();
+
   private final NodeThread thread;
 
   /**

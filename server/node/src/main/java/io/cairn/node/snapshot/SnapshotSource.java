@@ -65,8 +65,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class SnapshotSource implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotSource.class);
+
   /** How often the sender checks whether the network can take more. */
   private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+
   /** How often the copies are checked for a reason to abandon them, such as a full disk. */
   private static final long SPACE_CHECK_MILLIS = 200;
 
@@ -75,6 +77,7 @@ public final class SnapshotSource implements AutoCloseable {
 
   /** A call fails if its receiver takes no data for this long. */
   private static final long STALLED_SECONDS = 30;
+
   /** The longest wait for the store to apply the whole log. */
   private static final long APPLIED_SECONDS = 10;
 
@@ -89,6 +92,7 @@ public final class SnapshotSource implements AutoCloseable {
   private final Path directory;
   private final long bytesPerSecond;
   private final NodeThread sender;
+
   /** Runs the compactions of {@link #dropLeftovers}, so that the sender can show signs of life. */
   private final NodeThread compactor;
 
@@ -97,8 +101,10 @@ public final class SnapshotSource implements AutoCloseable {
 
   private final SplitLeftovers leftovers;
   private final FileMatcher matcher = new FileMatcher();
+
   /** When {@link #reuse} began, or last sent a preliminary header. */
   private long headerNanos;
+
   /** When {@link #checkSpace} last checked. */
   private long checkedNanos = System.nanoTime();
 

@@ -54,10 +54,13 @@ final class SnapshotTransfer {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotTransfer.class);
 
   private final int shard;
+
   /** The folder into which the copy is received. */
   private final Path files;
+
   /** Identifies this node and its process in each request. */
   private final Hello hello;
+
   private final MetadataQuorum quorum;
   private final SnapshotFetcher.Replicas replicas;
   private final long waitMillis;

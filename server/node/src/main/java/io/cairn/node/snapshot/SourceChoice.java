@@ -21,8 +21,10 @@ final class SourceChoice {
 
   private final long bytesPerSecond;
   private int origin;
+
   /** The node that was chosen last. The sources are tried in turn, beginning after this one. */
   private int last = NodeMetadata.NONE;
+
   /** The calls to the origin that have failed since the last progress. */
   private int failedCalls;
 
@@ -34,6 +36,7 @@ final class SourceChoice {
 
   /** True once the wait for the origin has begun, also after its end. Progress resets it. */
   private boolean hasWaitBegun;
+
   private long waitEndNanos;
 
   /**

@@ -23,6 +23,7 @@ public final class Round {
   private static final ThreadLocal<@Nullable Round> CURRENT = new ThreadLocal<>();
 
   private final List<Runnable> wakeUps = new ArrayList<>();
+
   /**
    * Queues the end of the round on the thread's event loop. Called at a round's first wake-up. Does
    * nothing within {@link #run}, which ends its round by itself.

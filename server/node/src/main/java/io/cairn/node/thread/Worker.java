@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
 public abstract class Worker<T> {
   /** How often the worker's own thread tries to get the turn when it is about to end. */
   private static final long TURN_POLL_NANOS = 100_000L;
+
   private static final long DEFAULT_IDLE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /** The most times that one call of {@link #workOrWake} processes the queue. */
@@ -39,15 +40,19 @@ public abstract class Worker<T> {
   private final String name;
   private final FailStop failStop;
   private final long idleNanos;
+
   /**
    * The worker's own thread. It is <i>away</i> while it does not exist: before it is first woken,
    * and after it has <i>rested</i>, that is, ended for lack of work. Waking it then starts a new
    * one.
    */
   private final OnDemandThread thread;
+
   /** Wakes the thread when the node fails, so that it calls {@link #end}. */
   private final Runnable wakeUp;
+
   private final @Nullable Executor helpers;
+
   /** True while a task waits in the queue of the helpers, so that no second one is added. */
   private final AtomicBoolean isHelpAsked = new AtomicBoolean();
 
@@ -55,14 +60,18 @@ public abstract class Worker<T> {
   private final AtomicBoolean turn = new AtomicBoolean();
 
   private final List<T> items = new ArrayList<>(); // guarded by turn
+
   /** True if {@link #work} has thrown within {@link #workOrWake}. {@link #end} is then skipped. */
   private boolean broken; // guarded by turn
+
   private volatile boolean started;
+
   /** True while the worker's own thread is parked, or is about to park. */
   private volatile boolean sleeping;
 
   /** Set by {@link #stop}: the thread is to process what is queued, and then end for good. */
   private volatile boolean stopping;
+
   /** True once {@link #end} has been called. No item is processed from then on. */
   private volatile boolean ended;
 

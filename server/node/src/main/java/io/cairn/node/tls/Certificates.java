@@ -48,6 +48,7 @@ final class Certificates {
 
   /** The node's own certificate, followed by those of its issuers. */
   final List<X509Certificate> chain;
+
   final PrivateKey key;
 
   /** The CAs of {@code tls.client-ca}; null if that is not set. */
@@ -58,6 +59,7 @@ final class Certificates {
 
   /** Decides whether a caller's certificate is a node's. All versions share one instance. */
   final NodeCertificatePolicy rule;
+
   final SslContext clientPort;
   final SslContext peerPort;
 

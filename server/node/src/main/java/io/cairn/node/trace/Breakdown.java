@@ -37,6 +37,7 @@ public final class Breakdown {
 
   /** The offsets that no cause has claimed yet. */
   private final RangeSet<Long> unclaimed = TreeRangeSet.create();
+
   /** The offset at which the call's last wait ended. Stalls do not count as waits. */
   private long waitedUntil;
 

@@ -84,8 +84,10 @@ public final class DiskMonitor {
   private final DataDirectory directory;
   private final DiskHealth health;
   private final String name;
+
   /** True for a standalone node, which does not report a disk on probation as a problem. */
   private final boolean isAlone;
+
   /** The users of the disk besides the shards' logs; see {@link #watch}. */
   private final List<LongSupplier> waits = new CopyOnWriteArrayList<>();
 

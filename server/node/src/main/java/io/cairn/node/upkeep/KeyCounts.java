@@ -46,6 +46,7 @@ final class KeyCounts {
 
   private final Map<Integer, Count> counts = new ConcurrentHashMap<>();
   private final LongSupplier nanos;
+
   /** Enforces the pauses between estimates, for all stores together. */
   private final DutyCycle share;
 

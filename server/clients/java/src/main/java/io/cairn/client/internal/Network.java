@@ -37,6 +37,7 @@ public final class Network implements AutoCloseable {
 
   /** The loop that this client shares with others; null until a channel needs it. */
   private @Nullable SharedLoop shared; // guarded by this
+
   private boolean isOfRelay; // guarded by this
   private boolean isClosed; // guarded by this
 

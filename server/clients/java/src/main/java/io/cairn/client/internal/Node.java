@@ -116,6 +116,7 @@ public final class Node {
 
   /** The requests that are under way as single gRPC calls, or queued to be sent as such. */
   private final Set<SingleExchange<?, ?>> calls = ConcurrentHashMap.newKeySet();
+
   private final Deadlines deadlines = new Deadlines(() -> calls);
 
   /**

@@ -78,12 +78,14 @@ public final class NodeStream extends ClientCall.Listener<PipelineResponse> {
 
   /** The detectors of overload, among which the operations are divided by shard and kind. */
   private final Backlog[] backlogs = Backlog.ofStream();
+
   private final AtomicLong unansweredBytes = new AtomicLong();
   private final AtomicLong lastId = new AtomicLong();
   private final Deadlines deadlines = new Deadlines(this::operations);
 
   /** This limit and the next have initial values until the node has sent its own. */
   private volatile long maxUnansweredBytes = Pipelining.INITIAL_UNANSWERED_BYTES;
+
   private volatile int maxMessageBytes = (int) Pipelining.INITIAL_UNANSWERED_BYTES;
   private volatile @Nullable Attributes connection;
 
@@ -187,6 +189,7 @@ public final class NodeStream extends ClientCall.Listener<PipelineResponse> {
 
     /** The attempt's timeout before any extension. */
     private final long timeoutNanos;
+
     private final long startNanos = System.nanoTime();
 
     /**
@@ -200,6 +203,7 @@ public final class NodeStream extends ClientCall.Listener<PipelineResponse> {
 
     /** Takes the answer out of its envelope; returns null if it is of the wrong kind. */
     private final Function<PipelineAnswer, @Nullable A> reader;
+
     private final Call<?, A, ?> caller;
     private long departedNanos; // published by the map of unanswered operations
     private final Backlog backlog;

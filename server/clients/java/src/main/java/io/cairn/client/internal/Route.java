@@ -73,6 +73,7 @@ public final class Route {
    * after repeated redirects.
    */
   private int soughtShard = NONE;
+
   private int attemptedShard = NONE;
 
   /** The number of "not the leader" answers after which the call had another node to try. */

@@ -53,6 +53,7 @@ public final class ShardMap {
 
     /** The shard whose split created this one, or {@link Route#NONE}. */
     final int dividedFrom;
+
     final List<Node> replicas;
     volatile Leader leader;
 
@@ -69,6 +70,7 @@ public final class ShardMap {
 
   /** The version of the cluster metadata that the description was made from. */
   private final long version;
+
   private final Limits limits;
   private final Map<Integer, Node> nodes;
   private final List<Node> aliveNodes;

@@ -61,6 +61,7 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
 
   /** Null for a read, for which it does not matter whether the request has left the client. */
   private final @Nullable Departure departure;
+
   private final ConnectionLiveness liveness;
   private final Uploads uploads;
   private final long startNanos = System.nanoTime();
@@ -80,6 +81,7 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
 
   /** When the request left the queue of {@link Uploads}. */
   private long dequeuedNanos;
+
   private boolean isQueued; // guarded by this
   private final ClientCall<Q, A> call;
   private @Nullable A answer;
@@ -94,6 +96,7 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
 
   /** The status with which the exchange has ended; null until then. */
   private volatile @Nullable Status end;
+
   private @Nullable Metadata trailers;
 
   SingleExchange(Node node, Rpc<Q, A, ?> rpc, Q request, long timeoutNanos, Call<?, A, ?> caller) {

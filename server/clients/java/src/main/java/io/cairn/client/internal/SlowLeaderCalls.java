@@ -34,6 +34,7 @@ final class SlowLeaderCalls {
      * current connection, which may be a newer one.
      */
     final ConnectionLiveness pulse;
+
     final long sentNanos;
 
     /**

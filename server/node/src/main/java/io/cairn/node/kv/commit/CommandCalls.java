@@ -276,6 +276,7 @@ public final class CommandCalls {
     private final Share share;
     private final Caller<R> caller;
     private final BiConsumer<Call<R>, Answer> respond;
+
     /** The size of the values that {@link #tryHold} has charged so far. */
     private long heldValueBytes;
 

@@ -34,6 +34,7 @@ public final class Expiry implements AutoCloseable {
   private static final long NOTICE_MILLIS = 2 * PERIODS_AT_REST * PERIOD_MILLIS;
 
   private final NodeThread thread;
+
   /** The node's timers that slow down while it rests. Disturbing them ends the rest. */
   private final IdleTimers nodeRest;
 

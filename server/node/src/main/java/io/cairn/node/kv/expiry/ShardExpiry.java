@@ -66,8 +66,10 @@ final class ShardExpiry implements ExpirySweep.Node {
   private static final long HURRY_MILLIS = 400;
 
   private final Shard shard;
+
   /** Computes the rate limit for puts with a time to live, while the sweep is behind. */
   private final SweepRate rate = new SweepRate();
+
   private final ReplyLane lane;
   private final NodeMetrics metrics;
   private final ExpirySweep sweep = new ExpirySweep(this, BATCH_KEYS, MARK_MILLIS);

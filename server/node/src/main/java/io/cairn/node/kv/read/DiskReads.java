@@ -105,14 +105,19 @@ public final class DiskReads implements Executor {
 
   // Guarded by this
   private final WaitingReads waiting = new WaitingReads();
+
   /** Decides which reads to shed, from the waits of those that were served. */
   private final WorkQueue rule = new WorkQueue(Limit.READ_QUEUE);
+
   /** The queue length at which the next sweep is due. */
   private int nextSweep = FIRST_SWEEP;
+
   /** The group: the reads that are done, but not finished yet. */
   private final List<DiskRead> held = new ArrayList<>();
+
   /** When the group must be finished, which is the earliest limit of any read in it. */
   private long dueNanos;
+
   private boolean isClosed;
 
   /** The number of reader threads that are running or scheduled. Guarded by this. */

@@ -73,8 +73,10 @@ final class HoldCall implements StreamObserver<HoldRequest>, WritePauseLimiter.W
           "Send the request three times, each after the answer to the one before.");
 
   private final Shared node;
+
   /** Pauses and resumes the shards that this node leads. */
   private final LeaderPause leaders;
+
   private final ServerCallStreamObserver<HoldResponse> caller;
 
   /**
@@ -88,6 +90,7 @@ final class HoldCall implements StreamObserver<HoldRequest>, WritePauseLimiter.W
 
   /** The bounds for the next answer. */
   private final List<Seen> bounds = new ArrayList<>();
+
   private Step step = Step.NONE;
   private HoldRequest request = HoldRequest.getDefaultInstance();
 

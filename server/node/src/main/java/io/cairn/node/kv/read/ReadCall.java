@@ -69,16 +69,22 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
   // once.
   private ReplicaStatus status;
   private long epoch;
+
   /** The number of rounds that the replica had begun. Any later round serves this read. */
   private long round;
+
   private boolean ledAlone;
 
   private @Nullable SessionRead session;
+
   /** True if the read has already waited for a transaction; see {@link #mustWait}. */
   private boolean waited;
+
   private @Nullable EarlyRound earlyRound;
+
   /** Keys that expire by this time count as absent, even if they have not been deleted yet. */
   private ReplicaStatus.Due overdue = ReplicaStatus.NOTHING_OVERDUE;
+
   private @Nullable Value found;
 
   private ReadCall(

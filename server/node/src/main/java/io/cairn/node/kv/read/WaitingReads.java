@@ -20,13 +20,16 @@ final class WaitingReads {
   /** A read, from its arrival until it is done. That time is a span in its call's trace. */
   static final class Waiting extends Span {
     final DiskRead read;
+
     /**
      * The number of reads that had been served when this one arrived. Load shedding uses it to work
      * out how many were served during this read's wait.
      */
     final long ticket;
+
     /** The number of keys that the read can announce; 0 if it names none. */
     final int keys;
+
     private boolean isAnnounced;
 
     Waiting(DiskRead read, long sinceNanos, long ticket) {
@@ -64,6 +67,7 @@ final class WaitingReads {
 
   private final Queue<Waiting> announced = new ArrayDeque<>();
   private final Queue<Waiting> unannounced = new ArrayDeque<>();
+
   /** The total weight of the reads in {@link #announced}. */
   private int announcedKeys;
 

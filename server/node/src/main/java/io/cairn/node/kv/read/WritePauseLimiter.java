@@ -47,6 +47,7 @@ final class WritePauseLimiter {
   private final Deque<Waiter> waiting = new ArrayDeque<>();
   private @Nullable Waiter current;
   private long turnBeganNanos;
+
   /** Keeps the pauses to their tenth of the time, and knows when the next turn may begin. */
   private final DutyCycle share;
 
