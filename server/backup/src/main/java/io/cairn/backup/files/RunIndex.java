@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Records where each shard's changes are in a backup, so that a restore can read one shard without
  * the others. A <i>run</i> (a full backup and the changes after it) is stored in numbered files
- * called <i>parts</i>, in which the changes of all shards are mixed. Each location is an
- * {@link Extent}, a sequence of compressed blocks in one part. The index itself is kept in a
- * scratch file, the {@code ExtentLog}.
+ * called <i>parts</i>, in which the changes of all shards are mixed. Each location is an {@link
+ * Extent}, a sequence of compressed blocks in one part. The index itself is kept in a scratch file,
+ * the {@code ExtentLog}.
  *
  * <p>An extent is <i>ordered</i> if it has only puts, each with a key above all keys that the
  * shard's earlier changes concern. That is typical of the full copy at the start of a run. A

@@ -28,9 +28,9 @@ import org.jspecify.annotations.Nullable;
  * keys each shard owned, and whether it may lack acknowledged writes. The logs take precedence over
  * the metadata, because a surviving node's metadata may be older than its logs, or missing.
  *
- * <p>A shard's <i>history</i> is its log, pieced together from the replicas that were found
- * ({@code ShardHistory}). Its <i>agreed</i> metadata is its entry in the cluster metadata, which is
- * used only if its epoch is at least that of the history's last record.
+ * <p>A shard's <i>history</i> is its log, pieced together from the replicas that were found ({@code
+ * ShardHistory}). Its <i>agreed</i> metadata is its entry in the cluster metadata, which is used
+ * only if its epoch is at least that of the history's last record.
  */
 final class SalvageSources {
 

@@ -103,8 +103,8 @@ final class ShardHistory {
 
   /**
    * Returns the lowest offset from which all records up to {@code endOffset} are readable. For
-   * example, if offsets 0 to 39 and 50 to 99 are readable, the result for 100 is 50. Returns
-   * {@code endOffset} itself if the record before it is not readable.
+   * example, if offsets 0 to 39 and 50 to 99 are readable, the result for 100 is 50. Returns {@code
+   * endOffset} itself if the record before it is not readable.
    */
   long unbrokenStartOffset(long endOffset) {
     Range<Long> stretch = readable.rangeContaining(endOffset - 1);

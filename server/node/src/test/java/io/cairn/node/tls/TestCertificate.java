@@ -213,7 +213,9 @@ public record TestCertificate(String name, KeyPair keys, String pem, String keyP
         keys,
         pem("CERTIFICATE", whole),
         has.contains(Trait.BARE_KEY)
-            ? pem(type + " PRIVATE KEY", Arrays.copyOfRange(key, headBytes, key.length))
+            ? pem(
+                keys.getPrivate().getAlgorithm() + " PRIVATE KEY",
+                Arrays.copyOfRange(key, headBytes, key.length))
             : pem("PRIVATE KEY", key));
   }
 
