@@ -11,8 +11,8 @@ public final class TxnKeys {
   private TxnKeys() {}
 
   /**
-   * Returns the key whose shard decides the transaction. Client and node both use this method, so
-   * they choose the same shard.
+   * Returns the key whose shard runs the transaction, or coordinates it if it spans several shards.
+   * Client and node both use this method, so they choose the same shard.
    */
   public static ByteString deciding(TxnRequest request) {
     if (request.getChecksCount() > 0) {

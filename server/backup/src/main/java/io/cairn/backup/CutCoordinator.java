@@ -51,7 +51,7 @@ public final class CutCoordinator implements AutoCloseable {
   /**
    * Makes one attempt. It may fail whenever a shard is split or merged, or gets another leader.
    *
-   * @param cluster names the leaders. If it is outdated, the attempt fails.
+   * @param cluster the description that lists the leaders. If it is outdated, the attempt fails.
    */
   public Cut take(DescribeResponse cluster) throws CutDroppedException, InterruptedException {
     Set<Integer> leaders = new HashSet<>();
@@ -81,7 +81,10 @@ public final class CutCoordinator implements AutoCloseable {
     }
   }
 
-  /** True if a leader knew of an unfinished restore at the last cut. */
+  /**
+   * True if a leader knew of an unfinished restore at the last cut. The cut may then contain only
+   * part of the restored data.
+   */
   boolean sawRestore() {
     return sawRestore;
   }

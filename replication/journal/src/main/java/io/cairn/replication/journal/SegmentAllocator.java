@@ -160,9 +160,9 @@ final class SegmentAllocator implements AutoCloseable {
   }
 
   /**
-   * Makes the template of segments in the background, unless the process has it. That loads
-   * Chronicle Queue, for which the first record would otherwise wait while its replica falls
-   * behind.
+   * Creates the {@link SegmentTemplate} in the background, unless this process already has it.
+   * Creating it loads Chronicle Queue. Otherwise the first append would have to wait for that, and
+   * its replica would fall behind.
    */
   void start() {
     later(() -> {
@@ -304,7 +304,7 @@ final class SegmentAllocator implements AutoCloseable {
     return diskSpace;
   }
 
-  /** Bytes on disk of the active and the prepared segment. */
+  /** Bytes on disk of the active and the prepared segment, whether filled or only allocated. */
   long filledBytes() {
     ActiveSegment current = active;
     ActiveSegment next = prepared;
@@ -377,10 +377,11 @@ final class SegmentAllocator implements AutoCloseable {
       return;
     }
     long ahead = aheadBytes(segment);
-    long filled = filledBytes() - segment.position();
-    // Claims what the log wants or already has, whichever is more, less the minimum of both
-    // segments. OWN_BYTES is the room for Chronicle Queue's header and index pages.
-    claim(Math.max(0, Math.max(ahead, filled) - 2 * (leastAheadBytes() + ActiveSegment.OWN_BYTES)));
+    long owned = filledBytes() - segment.position();
+    // Charges the node's budget for the space that the log wants or already owns, whichever is
+    // more. The minimum that each of the two segments always gets is not charged. OWN_BYTES is the
+    // room for Chronicle Queue's header and index pages.
+    claim(Math.max(0, Math.max(ahead, owned) - 2 * (leastAheadBytes() + ActiveSegment.OWN_BYTES)));
     long wantedEnd = segment.position() + ahead;
     long zerosAhead =
         Math.min(ahead, zeroPolicy.limitBytes(leastAheadBytes() + ActiveSegment.OWN_BYTES));

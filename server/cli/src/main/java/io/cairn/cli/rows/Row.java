@@ -3,7 +3,7 @@ package io.cairn.cli.rows;
 import com.google.common.math.LongMath;
 
 /**
- * A key and its value in a file.
+ * A key with its value and expiry, as one row of a file that is imported or exported.
  *
  * @param expiresMillis when the key expires, since 1970 on the cluster's clock; 0 if that is not
  *     given
@@ -27,7 +27,7 @@ public record Row(byte[] key, byte[] value, long expiresMillis, long ttlMillis) 
         : Math.max(1, LongMath.saturatedSubtract(expiresMillis, clusterAheadMillis));
   }
 
-  /** Returns when a time to live ends that begins now; 0 for a key that has none. */
+  /** Returns the expiry time of a key whose TTL starts now; 0 if the key has no TTL. */
   static long expiryOf(long ttlMillis) {
     return ttlMillis == 0 ? 0 : LongMath.saturatedAdd(System.currentTimeMillis(), ttlMillis);
   }

@@ -10,9 +10,13 @@ import java.util.concurrent.TimeUnit;
 /**
  * The locks that a client holds, or has just released. Thread-safe.
  *
- * <p>A waiter of release 01994544 is in no {@link LockQueue}, and asks up to 50 ms after a release.
- * It would never get a lock that others take back to back. So a client that does that leaves a gap
- * now and then, once the node has reported that somebody else has asked.
+ * <p>Released locks are remembered so that older clients do not starve. A client of Cairn 0.2 does
+ * not join the {@link LockQueue}. It polls, and may notice a free lock up to 50 ms late, so it
+ * would never get a lock that this client releases and takes again at once.
+ *
+ * <p>Once the node has reported that somebody else wants a lock, this client therefore adds up how
+ * long it holds the lock without a break: its <i>streak</i>. After a streak of 200 ms, it leaves
+ * the lock free for a <i>gap</i> of 60 ms before it takes the lock again.
  */
 final class Locks {
   static final long GAP_NANOS = TimeUnit.MILLISECONDS.toNanos(60);
@@ -36,8 +40,10 @@ final class Locks {
   }
 
   /**
+   * Forgets a released lock, but remembers its streak in case the client takes it again at once.
+   *
    * @param heldNanos the time for which the client has held the lock since the last gap; 0 if
-   *     nobody else has asked
+   *     nobody else has tried to take the lock
    */
   synchronized void onReleased(Lock lock, long heldNanos, long nowNanos) {
     ByteString key = ByteString.copyFrom(lock.key());

@@ -16,9 +16,9 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The table of the permissions that each call needs. A call that is entered with {@code keys} needs
- * the basic privilege {@code USE}, and permission for the keys in its request. A call that is
- * entered with {@code privilege} needs only that privilege.
+ * The table of the permissions that each call needs. A call that is registered with {@link #keys}
+ * needs the basic privilege {@code USE}, and permission for the keys in its request. A call that is
+ * registered with {@link #privilege} needs only the given privilege.
  */
 final class AccessRules {
 
@@ -47,7 +47,7 @@ final class AccessRules {
     keys(ClusterGrpc.getBackupsMethod(), KeyPermissions::backups);
     privilege(
         KvGrpc.getPipelineMethod(),
-        Privilege.USE); // the stream has CallOrigin check each operation
+        Privilege.USE); // each operation on the stream is checked separately, by CallOrigin
     privilege(ClusterGrpc.getDescribeMethod(), Privilege.USE);
     privilege(ClusterGrpc.getStatusMethod(), Privilege.MONITOR);
     privilege(ClusterGrpc.getChangeMethod(), Privilege.OPERATE);

@@ -34,7 +34,7 @@ final class KeySet {
         ends.add(end);
       } else if (order == 0) {
         ends.set(last, end);
-      } // else it extends a shorter prefix
+      } // else the previous range already covers this prefix
     }
     return new KeySet(starts, ends);
   }
@@ -98,7 +98,10 @@ final class KeySet {
         .build();
   }
 
-  /** Narrows a range that has keys of the set, so that its ends tell nothing about other keys. */
+  /**
+   * Returns the smallest range that covers the set's keys from {@code start} to {@code end}. The
+   * original bounds could reveal keys that a user may not read. The range must overlap the set.
+   */
   KeyRange clip(ByteString start, ByteString end) {
     KeyRange.Builder clipped = KeyRange.newBuilder().setStart(start).setEnd(end);
     int next = indexAtOrBefore(start) + 1;

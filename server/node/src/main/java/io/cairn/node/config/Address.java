@@ -37,7 +37,7 @@ public record Address(String host, int port) {
     return new Address(host, port);
   }
 
-  /** True if only this machine can reach it. Names other than localhost count as reachable. */
+  /** True for a loopback address. Host names are not resolved, so only localhost counts as one. */
   public boolean isLoopback() {
     return host.equals("localhost") || host.matches("127\\.[0-9.]+") || host.equals("::1");
   }

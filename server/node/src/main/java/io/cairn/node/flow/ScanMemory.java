@@ -13,22 +13,25 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the memory of the scans' messages that clients have not read yet. A message stays until
- * its stream closes, which may be long after the scan has ended and given up its slot. Each stream
- * has a {@link Claim}, which is charged for its latest message. Beyond the limit, streams are
- * reset, and the clients resume them.
+ * Limits the memory of the scan responses that clients have not read yet. An unread message stays
+ * in memory until its stream closes, which may be long after the scan has ended, so limiting the
+ * number of running scans is not enough. Each stream has a {@link Claim}, which is charged for its
+ * latest message. When the total exceeds the limit, the streams that have been idle the longest are
+ * reset, and their clients resume the scans later.
  *
- * <p>Only idle streams should be reset: scans that are being read would resume at once, and reset
- * each other again before any message arrives. So a large message needs a reservation, and waits in
- * line for it while the messages that are on their way fill the memory. Thread-safe.
+ * <p>Resets alone could cause a livelock. A client that is still reading resumes at once, and its
+ * scan resets another one before that scan's message has arrived. A scan must therefore reserve
+ * memory before it builds a large message. While the streams that are being read leave no room, the
+ * scan waits in a queue, the <i>line</i>, instead of resetting them. Thread-safe.
  */
 public final class ScanMemory {
   /** A message up to this size needs no reservation. */
   public static final long SMALL_BYTES = 128 << 10;
 
   /**
-   * For this time a scan may send further messages without going to the end of the line. The scans
-   * in line are woken as often, so that they can tell their clients to keep waiting.
+   * The length of a scan's <i>turn</i>, during which it may reserve memory for further messages
+   * without queueing again. The waiting scans are also woken at this interval, so that they can
+   * tell their clients to keep waiting.
    */
   public static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
@@ -97,7 +100,7 @@ public final class ScanMemory {
   }
 
   private @Nullable Claim nextOrNull(ActiveBytes active) {
-    return line.keySet().stream().filter(active::leaveRoomFor).findFirst().orElse(null);
+    return line.keySet().stream().filter(active::hasRoomFor).findFirst().orElse(null);
   }
 
   /** The bytes of the streams that are not idle. */
@@ -115,16 +118,23 @@ public final class ScanMemory {
     }
 
     /**
-     * A connection may hold only as much as remains free, so slow links leave room for the others.
-     * The last quarter is for small messages, and for the large one that crosses the threshold.
+     * True if the claim's connection holds less memory than is still free for reservations. A slow
+     * connection thus stops at about half of that memory, and leaves the rest to the others.
+     *
+     * <p>Only three quarters of the limit count as free. The last quarter is headroom, because
+     * small messages need no reservation, and this check ignores the size of the new message.
      */
-    boolean leaveRoomFor(Claim claim) {
+    boolean hasRoomFor(Claim claim) {
       long ownBytes = byConnection.getOrDefault(claim.responseFlow.connection(), 0L);
       return ownBytes < limitBytes - limitBytes / 4 - allBytes;
     }
   }
 
-  /** Returns true if the claim may go ahead. Otherwise it is in line. */
+  /**
+   * Returns true if the claim may reserve memory now. There must be room for it, and it must either
+   * be within its turn, or be the first in line for which there is room. Otherwise the claim waits
+   * in line.
+   */
   private boolean admit(Claim claim, Runnable wake) {
     if (claim.ended) {
       return true;
@@ -133,7 +143,7 @@ public final class ScanMemory {
     long nowNanos = nanoTime.getAsLong();
     ActiveBytes active = new ActiveBytes();
     line.putIfAbsent(claim, wake);
-    if (nowNanos - claim.turnEndNanos >= 0 || !active.leaveRoomFor(claim)) {
+    if (nowNanos - claim.turnEndNanos >= 0 || !active.hasRoomFor(claim)) {
       if (!claim.equals(nextOrNull(active))) {
         return false;
       }
@@ -151,7 +161,7 @@ public final class ScanMemory {
 
   /**
    * Charges a claim, and returns the claims that the caller must evict to stay within the limit.
-   * The limit is hard, so these need not have been idle for long.
+   * The idlest go first, but the limit is hard, so even a stream that is being read may be evicted.
    */
   private synchronized List<Claim> charge(Claim claim, long bytes) {
     if (claim.ended) {
@@ -217,7 +227,7 @@ public final class ScanMemory {
       return admitted;
     }
 
-    /** Called when the scan reads no more here. Its last message stays charged. */
+    /** Stops waiting for a reservation. The stream's last message stays charged. */
     public void leaveLine() {
       synchronized (ScanMemory.this) {
         line.remove(this);
@@ -225,7 +235,7 @@ public final class ScanMemory {
       wakeNext();
     }
 
-    /** Charges a message in place of its reservation, or of the last one. */
+    /** Charges a message, which replaces the stream's reservation or its previous message. */
     public void onMessage(long messageBytes) {
       charge(this, messageBytes).forEach(Claim::evict);
     }

@@ -65,9 +65,10 @@ public final class ClockExchange {
   }
 
   /**
-   * True if the shards may start their clocks: a majority of the members has answered, and no
-   * further answer is needed to break a tie. Also true once it has waited for {@link
-   * #PATIENCE_MILLIS} with a working metadata quorum. Asks the nodes that have not answered yet.
+   * True if this node has enough readings to trust the cluster's time, so that its shards may start
+   * their clocks. That is so if all members have answered, or if a majority has and their clocks
+   * are not evenly split between two times. The node also stops waiting once the metadata quorum
+   * has worked for {@link #PATIENCE_MILLIS}. Each call asks the nodes that have not answered yet.
    */
   public boolean isSettled() {
     askNewNodes();
@@ -85,7 +86,10 @@ public final class ClockExchange {
     return clock.monotonicMillis.getAsLong() - waitDeadlineMillis >= 0;
   }
 
-  /** Asks the nodes that have not answered yet, so that they vote before a shard gets a leader. */
+  /**
+   * Asks the nodes that have not answered yet, so that their clocks count towards the cluster's
+   * time before a shard gets a leader.
+   */
   public void askNewNodes() {
     others().stream().filter(nodeId -> !answered.contains(nodeId)).forEach(this::ask);
   }

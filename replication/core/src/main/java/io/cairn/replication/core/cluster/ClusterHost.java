@@ -21,7 +21,7 @@ public interface ClusterHost extends ControllerHost {
   /** True if a log refuses puts for lack of space. */
   boolean isDiskFull();
 
-  /** True if less than twice the reserve is free. */
+  /** True if a log's disk has less than twice {@code log.disk-reserve} free. */
   boolean isShortOfSpace();
 
   NodeUsage usage();
@@ -32,13 +32,16 @@ public interface ClusterHost extends ControllerHost {
   void sendHeartbeat(int nodeId, Heartbeat heartbeat);
 
   /**
-   * Sends a heartbeat that also tells the node's {@link MetadataGossip} that this one is the
-   * controller.
+   * Sends the controller's heartbeat to a node whose Raft member has fallen behind. It tells the
+   * receiver's {@link MetadataGossip} that the sender is the controller.
    *
-   * @param newer null if the node has the newest metadata
+   * @param newer the metadata to send along; null if the receiver already has the newest version
    */
   void sendGossip(int nodeId, Heartbeat heartbeat, @Nullable ClusterMetadata newer);
 
-  /** Sends agreed metadata to the {@link MetadataGossip} of a process. */
+  /**
+   * Passes committed metadata on to the {@link MetadataGossip} of a process that may hear from
+   * neither Raft nor the controller.
+   */
   void relay(ProcessId to, ClusterMetadata metadata);
 }

@@ -26,11 +26,14 @@ import org.jspecify.annotations.Nullable;
  * read by other threads. Answers are handled on the connection's event loop: a hand-over to a pool
  * would cut the throughput to a fifth.
  *
- * <p>An attempt normally ends after a timeout, and the next one follows. But a slow node is not a
- * dead one: while the connection shows signs of life, a write keeps waiting. A <i>patient</i> call
- * waits even if the node is silent. The client tracks such attempts ({@code client.waiting()}), and
- * ends them if another node takes over the shard, or if a silent node can be reached by a
- * <i>detour</i>, through another node that forwards the request.
+ * <p>An attempt normally ends after a timeout, and the next one follows. There are two exceptions.
+ * A write keeps waiting while its connection shows signs of life, because the node is slow rather
+ * than dead. And a <i>patient</i> call waits even if the node is silent, because a retry could not
+ * recover its answer, such as the previous value of a key.
+ *
+ * <p>{@link WaitingCalls} tracks both kinds of long attempt, and also the retries at a leader after
+ * a timeout. It ends such an attempt early if another node takes over the shard, or if a silent
+ * node can be reached by a <i>detour</i>, through another node that forwards the request.
  *
  * @param <Q> request
  * @param <A> answer of the node
@@ -74,13 +77,16 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
   /** True if the call must not wait behind others in this client, such as a lock's renewal. */
   private boolean isUrgent;
 
-  /** True if the call belongs to a bulk write, whose window limits it instead of the client. */
+  /**
+   * True if the call is part of a bulk write. It does not count against the client's limit of
+   * outstanding calls, because the bulk write limits its own entries in flight.
+   */
   private boolean isPart;
 
   /**
-   * True for a batch of a bulk write whose caller can send the keys one by one. If a cross-shard
-   * transaction has locked one of its keys, the call fails at once instead of retrying until none
-   * is locked, unless it may have been applied.
+   * True if the call is a batch of several keys from a bulk write. If a cross-shard transaction has
+   * locked one of the keys, the call fails at once, so that the bulk write can send the keys one by
+   * one. A batch that may already have been applied is retried as a whole instead.
    */
   private boolean isDivisible;
 
@@ -284,8 +290,8 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
   }
 
   /**
-   * Handles a request that exceeds the known limits. It fails only after they were fetched once
-   * more, because an operator may have raised them.
+   * Handles a request that exceeds the cluster's size limits, as this client last saw them. An
+   * operator may have raised the limits, so the call fetches them again before it fails.
    */
   private void onTooLarge(FailureStatus refusal) {
     if (lastFailure != null && lastFailure.failure() == refusal.failure()) {
@@ -328,9 +334,9 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
   }
 
   /**
-   * Called when an unanswered attempt reaches its deadline. Returns how much longer it should wait
-   * before it calls this again; not positive if it should time out. An attempt at a leader is
-   * tracked from now on, so that it ends if another node takes over the shard.
+   * Returns how much longer an unanswered write may wait after its timeout; zero or less if the
+   * attempt must end now. The exchange asks again when that time is over. From now on, an attempt
+   * at a leader is tracked like that of a patient call, so that it ends if the leader changes.
    */
   long patienceNanos(
       Exchange slow, Node node, ConnectionLiveness liveness, long sentNanos, long timeoutNanos) {
@@ -401,7 +407,10 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
     sendTo(node);
   }
 
-  /** Tries once more on a new stream, because the token file may be newer than the old stream. */
+  /**
+   * Retries once after the node has rejected the authentication token. A stream sends the token
+   * only when it opens, and the token file may have changed since, so the retry uses a new stream.
+   */
   void onStaleToken(Node node, FailureStatus refusal) {
     boolean isRepeated = lastFailure != null && lastFailure.failure() == refusal.failure();
     if (isRepeated
@@ -441,7 +450,8 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
   }
 
   /**
-   * Ends an attempt that can be repeated, so that the next one takes a detour that is open by now.
+   * Cancels the attempt under way if it went straight to a node that the client now reaches by a
+   * detour. The next attempt then takes the detour. Does nothing unless the call can be retried.
    */
   void leaveSilentPath() {
     Exchange current = exchange;
@@ -512,11 +522,15 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
    * True if another attempt is safe and within the limit of attempts. Some failures are left to the
    * caller, which can do better than repeat the same request.
    *
-   * <p>A read of several shards that now have different leaders <i>falls apart</i>, and is sent
-   * again shard by shard. A divisible batch is sent again key by key. The <i>last hop</i> of a call
-   * that was already forwarded once gives up on an unreachable node, because the first hop has
-   * other paths. And only the original caller can renew a forwarded write id whose offset is too
-   * old.
+   * <ul>
+   *   <li>The shards of a read may no longer have the same leader. The read <i>falls apart</i>: the
+   *       caller sends it again shard by shard.
+   *   <li>A key of a divisible batch is locked. The caller sends the batch again key by key.
+   *   <li>This node is the second to forward the call (the <i>last hop</i>), and cannot reach the
+   *       target. The first node can try other paths.
+   *   <li>The leader has refused the log offset in a forwarded write id as too old. Only the client
+   *       that made the id may change that offset.
+   * </ul>
    */
   private boolean mayRetry(FailureStatus failure) {
     return attempts < client.options().maxAttempts()
@@ -548,13 +562,13 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
       budget.onFailure();
     }
     failedFor = failure.failure();
-    FailureStatus told =
+    FailureStatus withOutcome =
         rpc.retryRule().isWrite() ? failure.withWriteOutcome(finalOutcome(failure)) : failure;
     long spentNanos = client.timer().nanoTime() - startNanos;
     client.onEnd(rpc, spentNanos, attempts, failure.failure());
-    FailureStatus story =
-        Failures.withStory(told, attempts, spentNanos, client.cluster().foreignerOrNull());
-    client.callbacks().complete(this, null, client.exceptionOf(story, cause));
+    FailureStatus explained =
+        Failures.withStory(withOutcome, attempts, spentNanos, client.cluster().foreignerOrNull());
+    client.callbacks().complete(this, null, client.exceptionOf(explained, cause));
   }
 
   private WriteOutcome finalOutcome(FailureStatus failure) {
@@ -579,7 +593,7 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
     return Objects.requireNonNull(answeredBy);
   }
 
-  /** The reason. Only for a call that has failed. */
+  /** Returns why the call failed. Only for a call that has failed. */
   Failure failedFor() {
     return failedFor;
   }

@@ -121,7 +121,7 @@ public abstract class CallState {
   /** Returns the exception with which a call fails. */
   protected abstract RuntimeException exceptionOf(FailureStatus status, @Nullable Throwable cause);
 
-  /** Reports a call that has ended; without a failure if it has succeeded. */
+  /** Reports a call that has ended. {@code failure} is null if the call succeeded. */
   protected abstract void onEnd(
       Rpc<?, ?, ?> rpc, long nanos, int attempts, @Nullable Failure failure);
 
@@ -192,7 +192,7 @@ public abstract class CallState {
     slots(isReplicaRead).take();
   }
 
-  /** A call has ended. */
+  /** Releases the slot of a call that has ended. */
   public void leave(boolean isReplicaRead) {
     slots(isReplicaRead).release();
   }
@@ -271,7 +271,7 @@ public abstract class CallState {
     timer.close();
     nodes.close();
     cluster.close();
-    waiting.retryAll(); // they fail now: the timer would not wake them
+    waiting.retryAll(); // fails the waiting calls, which the closed timer would never wake
     callbacks.close();
   }
 }

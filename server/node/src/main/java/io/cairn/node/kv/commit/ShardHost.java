@@ -27,10 +27,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects a running command to one shard of this node: it reads the shard's store, and proposes
- * writes to its replica. Results arrive on one {@link ReplyLane}. The methods that are not part of
- * {@link CommandHost} have defaults for work that has no client call of its own. A subclass
- * overrides them to apply its call's deadline, and to send its answer.
+ * Connects a running command, such as a transaction or a conditional put, to one shard of this
+ * node: it reads the shard's store, and proposes writes to its replica. Results arrive on one
+ * {@link ReplyLane}.
+ *
+ * <p>This class by itself has no deadline and sends no response. A subclass that serves a client's
+ * call overrides {@link #beganNanos}, {@link #deadlineNanos}, {@link #shed} and {@link #flush}.
  */
 class ShardHost implements CommandHost {
   final Shard shard;
@@ -57,10 +59,13 @@ class ShardHost implements CommandHost {
     return Long.MAX_VALUE;
   }
 
-  /** Refuses the call instead of reading for it. Only a host with a deadline is asked to. */
+  /**
+   * Fails the call because the node is too overloaded to read its keys from the disk in time (load
+   * shedding). Never called if the host has no deadline.
+   */
   void shed(Limit limit) {}
 
-  /** Sends the answer that a result or a read may have led to. */
+  /** Sends the call's response, if it is ready. Called after each disk read and replica result. */
   void flush() {}
 
   @Override

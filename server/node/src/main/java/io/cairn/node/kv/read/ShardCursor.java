@@ -25,8 +25,8 @@ final class ShardCursor implements AutoCloseable {
   private final ShardClock clock;
 
   /**
-   * Converts an expiry time to a time of day. Expiry times are on the shard's own clock, which is
-   * monotonic: setting a wall clock does not move it.
+   * The offset that is added to an expiry time to get wall-clock time. Expiry times are on the
+   * shard's own clock, which is monotonic: setting a wall clock does not move it.
    */
   private final long wallOffsetMillis;
 
@@ -87,7 +87,10 @@ final class ShardCursor implements AutoCloseable {
     }
   }
 
-  /** Gives each key the time to live that it had at this {@link System#nanoTime}. */
+  /**
+   * Makes the cursor report each key's remaining TTL as of this {@link System#nanoTime}, so that a
+   * snapshot read shows all keys at one point in time.
+   */
   void stopClockAt(long nanos) {
     nanoTime = () -> nanos;
   }
@@ -147,7 +150,7 @@ final class ShardCursor implements AutoCloseable {
     return !deleted;
   }
 
-  /** Frees the current entry, while the client does not read. */
+  /** Frees the current entry's memory, so that a scan holds none while it waits for its client. */
   void release() {
     value = null;
     currentPending = null;
