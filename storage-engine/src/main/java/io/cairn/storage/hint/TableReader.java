@@ -29,6 +29,7 @@ final class TableReader {
   private @Nullable OpenFile file;
 
   /** Begins the work of one thread, which must call {@link #end}. */
+  @SuppressWarnings("MustBeClosedChecker") // by end()
   void begin() {
     arena = Arena.ofConfined();
     MemorySegment both = arena.allocate(NativeCalls.STRUCT_BYTES + BUFFER_BYTES, Long.BYTES);

@@ -162,7 +162,7 @@ public final class WatchOptions {
 
   /**
    * Limits the changes in a batch, even if that divides a transaction. So a reader can stop after
-   * that many, with an exact cursor. Nodes up to release 0e0b1910 ignore the limit.
+   * that many, with an exact cursor.
    */
   public WatchOptions maxBatch(int changes) {
     if (changes < 1) {

@@ -310,9 +310,7 @@ class ForwardingTest {
         FailureStatus.read(
             pipelined(EMPTY, PipelineOperation.newBuilder().setPut(put("h", "v"))).getFailure());
     assertThat(piped.failure()).isEqualTo(Failure.NOT_LEADER);
-    assertThat(piped.metadata())
-        .containsKey("leader")
-        .doesNotContainKey("epoch"); // for release 149962e
+    assertThat(piped.metadata()).containsKeys("leader", "epoch");
   }
 
   @Test
