@@ -323,6 +323,9 @@ class DistributionIT {
             .map(lines -> lines.collect(Collectors.joining()).getBytes(StandardCharsets.UTF_8))
             .toList();
     try (CairnProcess node = CairnProcess.startNode(folder, data)) {
+      // The first call loads the classes of both sides, which can take longer than the timeout
+      // below.
+      assertThat(new TestShell().run("scan", "--endpoints", node.address()).exitCode()).isZero();
       InputStream killing =
           new InputStream() {
             @Override

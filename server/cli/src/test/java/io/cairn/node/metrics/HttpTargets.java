@@ -8,6 +8,7 @@ import io.grpc.netty.shaded.io.netty.channel.embedded.EmbeddedChannel;
 import io.grpc.netty.shaded.io.netty.handler.codec.http.HttpRequest;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 
 /** The requests for metrics, and for the page of {@code cairn ui}. */
 public final class HttpTargets {
@@ -24,9 +25,9 @@ public final class HttpTargets {
   private static void read(byte[] input) {
     EmbeddedChannel channel = new EmbeddedChannel(RequestHead.newCodec());
     channel.writeInbound(Unpooled.wrappedBuffer(input));
-    if (channel.inboundMessages().peek() instanceof HttpRequest request
-        && RequestHead.ofOrNull(request) instanceof RequestHead head) {
-      Objects.requireNonNull(head.uri().getPath());
+    if (channel.inboundMessages().peek() instanceof HttpRequest request) {
+      Optional.ofNullable(RequestHead.ofOrNull(request))
+          .ifPresent(head -> Objects.requireNonNull(head.uri().getPath()));
     }
     channel.finishAndReleaseAll();
   }
