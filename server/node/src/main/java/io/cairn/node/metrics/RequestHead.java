@@ -27,8 +27,11 @@ record RequestHead(String method, URI uri, @Nullable String host) {
             .setMaxHeaderSize(MAX_BYTES)
             .setHeadersFactory(new OnlyHost());
     try {
-      config.setStrictLineParsing(false); // probes written for netcat end their lines with LF
-    } catch (NoSuchMethodError _) {
+      // Probes written for netcat end their lines with LF.
+      HttpDecoderConfig.class
+          .getMethod("setStrictLineParsing", boolean.class)
+          .invoke(config, false);
+    } catch (ReflectiveOperationException _) {
       // A program has brought an older gRPC, whose Netty always accepts LF.
     }
     return new HttpServerCodec(config);
