@@ -93,6 +93,7 @@ const scenarios = {
     const many = Array.from({ length: 1200 }, (_, i) => [(i % 2 ? A : Z) + i, `${i}`]);
     await store.putAll(many, LONG);
     await store.putAll([[A + 1, 'new']], { level: 'eventual' });
+    equal(await store.get(A + 1), 'new'); // a session read sees only what is committed
     const values = await store.multiGet([P, ...many.map(([key]) => key)], { level: 'session' });
     equal(values, [undefined, '0', 'new', ...many.slice(2).map(([, value]) => value)]);
     assert((await store.getEntry(Z + 0)).ttlMillis);
