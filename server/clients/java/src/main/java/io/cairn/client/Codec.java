@@ -34,6 +34,9 @@ public interface Codec<T> {
    */
   Codec<Double> DOUBLE = ofText(number -> DecimalText.of(number), Double::valueOf);
 
+  /** A {@link Tuple}, packed. Keys sort as their parts do, so numbers sort as numbers. */
+  Codec<Tuple> TUPLE = of(Tuple::pack, Tuple::unpack);
+
   byte[] encode(T value);
 
   T decode(byte[] bytes);
