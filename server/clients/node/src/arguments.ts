@@ -1,10 +1,12 @@
 // Validates the arguments of calls, and converts them to and from their wire form. Callers in plain
 // JavaScript have no compiler to do that.
 import { isStringObject, isUint8Array } from 'node:util/types';
+import type { Scope } from './abort';
 import { CairnError } from './errors';
 import { type Long, toLong } from './long';
 import type { Draft } from './messages';
-import type { CallOptions, PutOptions } from './options';
+import type { CallOptions, KeyRange, PutOptions } from './options';
+import { Tuple } from './tuple';
 import type { Condition } from './wire';
 
 export const STRONG = 1;
@@ -32,15 +34,30 @@ export const asText: Decode<string> = (data, lossy) => {
   }
 };
 
+export const asTuple: Decode<Tuple> = (data, lossy) => {
+  try {
+    return lossy ? Tuple.leading(data) : Tuple.unpack(data);
+  } catch {
+    throw new CairnError('NOT_A_TUPLE', 'A key is not a tuple: give the range as text or bytes.');
+  }
+};
+
+/** The keys of a range that is given by a tuple are tuples. */
+export function keysIn<T>({ prefix, start, end }: KeyRange, usual: Decode<T>): Decode<T | Tuple> {
+  return [prefix, start, end].some((bound) => bound instanceof Tuple) ? asTuple : usual;
+}
+
 /** Copies bytes, so that a retry sends the same data even if the caller reuses its buffer. */
 export function encode(data: unknown, name: string): Buffer {
-  if (isUint8Array(data)) return Buffer.from(data);
-  if (typeof data !== 'string') {
-    throw new TypeError(`${name} must be a string or a Uint8Array, not ${typeof data}`);
+  if (typeof data === 'string') {
+    // Different keys would otherwise be stored as the same replacement character.
+    if (!data.isWellFormed()) throw new TypeError(`${name} has half a surrogate pair`);
+    return Buffer.from(data);
   }
-  // Different keys would otherwise be stored as the same replacement character.
-  if (!data.isWellFormed()) throw new TypeError(`${name} has half a surrogate pair`);
-  return Buffer.from(data);
+  if (isUint8Array(data)) return Buffer.from(data);
+  if (data instanceof Tuple) return data.pack();
+  const given = Array.isArray(data) ? 'an array' : typeof data;
+  throw new TypeError(`${name} must be a string, a Uint8Array or a Tuple, not ${given}`);
 }
 
 /** Refuses text and bytes, which are iterable too, and an object that is not iterable. */
@@ -111,18 +128,21 @@ export function limit(value: unknown): number {
   return value === undefined ? Infinity : integer(value, 'limit', 0);
 }
 
+/** An empty key stands for the start of the scan, as it does on the wire. */
+export function after(given: unknown): Buffer | undefined {
+  const key = given === undefined ? undefined : encode(given, 'after');
+  return key?.length ? key : undefined;
+}
+
 export function timeout(millis: unknown): number | undefined {
   return millis === undefined ? undefined : integer(millis, 'timeoutMillis', 1, MAX_TIMER_MILLIS);
 }
 
-/** Checks a call's options, and returns its deadline if it has a timeout of its own. */
-export function call<O extends CallOptions>(
-  given: O,
-  known: readonly (keyof O & string)[],
-): number | undefined {
+/** Checks a call's options. */
+export function call<O extends CallOptions>(given: O, known: readonly (keyof O & string)[]): Scope {
   options(given, known);
   const millis = timeout(given.timeoutMillis);
-  return millis && performance.now() + millis;
+  return { deadline: millis && performance.now() + millis, signal: signal(given.signal) };
 }
 
 /** Throws the reason of a signal that has aborted already. */

@@ -75,8 +75,12 @@ export class Attempts {
 
   async connect(): Promise<Connection> {
     this.#connection = await this.#route.connect(this.timeoutMillis, this.#failed);
-    if (this.#signal?.aborted) throw new CairnError('CANCELLED', 'The call was cancelled.');
+    this.requireWanted();
     return this.#connection;
+  }
+
+  requireWanted(): void {
+    if (this.#signal?.aborted) throw new CairnError('CANCELLED', 'The call was cancelled.');
   }
 
   /** Restarts the deadline, after a stream has delivered something. */

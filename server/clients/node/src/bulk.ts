@@ -1,4 +1,5 @@
 // Reads and writes any number of keys, in requests that stay within the nodes' limits.
+import type { Scope } from './abort';
 import { encode, STRONG } from './arguments';
 import { TRANSIENT } from './attempts';
 import type { Calls } from './calls';
@@ -19,17 +20,17 @@ export async function multiGet(
   calls: Calls,
   keys: Buffer[],
   consistency: number,
-  deadline?: number,
+  scope: Scope,
 ): Promise<(Value | null)[]> {
   if (keys.length === 0) return [];
-  const { maxKeysPerRequest, maxMessageBytes } = await calls.limits(deadline);
+  const { maxKeysPerRequest, maxMessageBytes } = await calls.limits(scope);
   const found: (Value | null)[] = [];
   // The size of a response is not known before, so the number of keys adapts to it.
   for (let count = maxKeysPerRequest; found.length < keys.length;) {
     const part = keys.slice(found.length, found.length + count);
     try {
       let bytes = 0;
-      for (const { value } of await calls.readMany(part, consistency, deadline)) {
+      for (const { value } of await calls.readMany(part, consistency, scope)) {
         found.push(value);
         bytes += value?.data.length ?? 0;
       }
@@ -64,7 +65,7 @@ export class BulkWrite {
     readonly calls: Calls,
     readonly consistency: number,
     readonly expiry: { ttlMillis?: Long; keepExpiry: boolean },
-    readonly deadline?: number,
+    readonly scope: Scope,
   ) {}
 
   async run(entries: Entries): Promise<void> {
@@ -72,6 +73,7 @@ export class BulkWrite {
     let bytes = 0;
     try {
       for await (const pair of entries) {
+        this.scope.signal?.throwIfAborted();
         if (!Array.isArray(pair) || pair.length !== 2) {
           throw new TypeError('each entry must be an array of a key and a value');
         }
@@ -95,7 +97,7 @@ export class BulkWrite {
     const entries = [...round.values()];
     round.clear();
     try {
-      const batches = this.#cut(entries, await this.calls.limits(this.deadline));
+      const batches = this.#cut(entries, await this.calls.limits(this.scope));
       await Promise.all(batches.map((batch) => this.#write(batch)));
     } catch (error) {
       this.#fail(entries, error);
@@ -125,12 +127,12 @@ export class BulkWrite {
   }
 
   async #write(batch: Entry[]): Promise<void> {
-    const { calls, consistency, deadline } = this;
+    const { calls, consistency, scope } = this;
     const puts = batch.map(({ key, value }) => ({ key, value, ...this.expiry }));
     const only = puts.length === 1 && puts[0];
     try {
-      if (only) await calls.write('Put', { ...only, consistency }, deadline);
-      else await calls.commit({ writes: puts.map((put) => ({ put })) }, deadline);
+      if (only) await calls.write('Put', { ...only, consistency }, scope);
+      else await calls.commit({ writes: puts.map((put) => ({ put })) }, scope);
     } catch (error) {
       const [first] = batch;
       if (!only && mayDivide(error)) {

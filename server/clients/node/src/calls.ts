@@ -1,13 +1,15 @@
 import { randomBytes } from 'node:crypto';
-import { EVENTUAL, ONE_MOMENT, SESSION, STRONG } from './arguments';
-import { Attempts, TRANSIENT } from './attempts';
+import { type Scope, unlessAborted, writeUnlessAborted } from './abort';
+import { EVENTUAL, SESSION, STRONG } from './arguments';
+import { Attempts } from './attempts';
 import { RetryBudget } from './budget';
 import type { Connection } from './connection';
-import { CairnError, required, requireFailure } from './errors';
+import { required, requireFailure } from './errors';
 import { type Long, toLong } from './long';
-import type { Method, Request, Response, Stream } from './messages';
+import type { Method, Request, Response } from './messages';
 import type { Nodes } from './nodes';
 import { EMPTY, Range, successor } from './range';
+import type { Turns } from './turns';
 import { Window } from './window';
 import type { Limits, OptionalValue } from './wire';
 
@@ -18,22 +20,11 @@ type WriteRequest<M extends Write> = Request<M> & {
   consistency?: number;
 };
 
-export interface Scan {
-  range: Range;
-  reverse: boolean;
-  /** May be Infinity. */
-  limit: number;
-  consistency: number;
-  /** The time without progress. */
-  timeoutMillis?: number;
-  deadline?: number;
-}
+const MAX_CALLS = 128;
 
-/**
- * Reads, idempotent writes and resuming scans, in terms of wire messages. A deadline is a time of
- * `performance.now`. A call without one has the client's timeout.
- */
+/** Reads and idempotent writes, in terms of wire messages. */
 export class Calls {
+  readonly turns: Turns = new Map();
   readonly #clientId = toLong(randomBytes(8).readBigUInt64BE() | 1n);
   // By consistency level. In an outage one kind of call may hang while the others still work.
   readonly #reads: Window[] = [];
@@ -47,51 +38,53 @@ export class Calls {
   ) {}
 
   /** Connects if the client has never done so, which also tells it the shards. */
-  async limits(deadline?: number, signal?: AbortSignal): Promise<Limits> {
-    const attempts = this.#attempts(this.#leftMillis(deadline), undefined, signal);
+  async limits({ deadline, signal }: Scope = {}): Promise<Limits> {
+    if (this.nodes.limits) return this.nodes.limits;
+    const attempts = this.attempts(this.leftMillis(deadline), undefined, signal);
     while (!this.nodes.limits) {
       try {
-        await attempts.connect();
+        await unlessAborted(attempts.connect(), signal);
       } catch (error) {
+        signal?.throwIfAborted();
         requireFailure(error);
-        await attempts.onFailure(error);
+        await unlessAborted(attempts.onFailure(error), signal);
       }
     }
     return this.nodes.limits;
   }
 
-  #attempts(timeoutMillis: number, budget?: RetryBudget, signal?: AbortSignal): Attempts {
+  attempts(timeoutMillis: number, budget?: RetryBudget, signal?: AbortSignal): Attempts {
     this.nodes.maybeRefresh();
     return new Attempts(this.nodes.route, timeoutMillis, budget, signal);
   }
 
-  #leftMillis(deadline?: number): number {
+  leftMillis(deadline?: number): number {
     return deadline === undefined ? this.timeoutMillis : Math.max(0, deadline - performance.now());
   }
 
   #window(windows: Window[], consistency = STRONG): Window {
-    return (windows[consistency] ??= new Window(this.timeoutMillis));
+    return (windows[consistency] ??= new Window(this.timeoutMillis, MAX_CALLS));
   }
 
   async read<M extends 'Get' | 'Exists'>(
     method: M,
     key: Buffer,
     consistency: number,
-    deadline?: number,
+    scope: Scope = {},
   ): Promise<Response<M>> {
     const { offsets } = this.nodes;
     const seen = consistency === SESSION ? offsets.forSession(new Range(key, successor(key))) : [];
     const request = { key, consistency, seen } as Request<M>;
-    const answer = await this.#repeat(method, request, consistency, deadline);
+    const answer = await this.#repeat(method, request, consistency, scope);
     offsets.onResponse(key, answer.header, consistency === STRONG);
     return answer;
   }
 
-  async readMany(keys: Buffer[], consistency: number, deadline?: number): Promise<OptionalValue[]> {
+  async readMany(keys: Buffer[], consistency: number, scope: Scope = {}): Promise<OptionalValue[]> {
     const { offsets } = this.nodes;
     const seen = consistency === SESSION ? offsets.forSessionOfKeys(keys) : [];
     const request = { keys, consistency, seen };
-    const answer = await this.#repeat('MultiGet', request, consistency, deadline);
+    const answer = await this.#repeat('MultiGet', request, consistency, scope);
     for (const read of answer.seen) offsets.onRange(read, read);
     required(answer.values[keys.length - 1]);
     return answer.values;
@@ -101,10 +94,10 @@ export class Calls {
     method: M,
     request: Request<M>,
     consistency: number,
-    deadline?: number,
+    scope: Scope = {},
   ): Promise<Response<M>> {
-    return this.#window(this.#reads, consistency).run(0, deadline, async (leftMillis) => {
-      const attempts = this.#attempts(leftMillis, this.#budget);
+    const read = this.#window(this.#reads, consistency).run(0, scope, async (leftMillis) => {
+      const attempts = this.attempts(leftMillis, this.#budget, scope.signal);
       attempts.allowForOverload(false);
       for (;;) {
         try {
@@ -118,17 +111,19 @@ export class Calls {
         }
       }
     });
+    return unlessAborted(read, scope.signal);
   }
 
   write<M extends Write>(
     method: M,
     request: WriteRequest<M>,
-    deadline?: number,
+    scope: Scope = {},
   ): Promise<Response<M>> {
     const window = this.#window(this.#writes, request.consistency);
-    return window.run(request.value?.length ?? 0, deadline, (leftMillis) =>
-      this.#write(method, request, this.#attempts(leftMillis, this.#budget)),
+    const write = window.run(request.value?.length ?? 0, scope, (leftMillis) =>
+      this.#write(method, request, this.attempts(leftMillis, this.#budget, scope.signal)),
     );
+    return writeUnlessAborted(write, scope.signal);
   }
 
   /** Bypasses the queue and the retry budget, so that a busy client keeps its locks. */
@@ -138,7 +133,7 @@ export class Calls {
     timeoutMillis: number,
     signal?: AbortSignal,
   ): Promise<Response<M>> {
-    return this.#write(method, request, this.#attempts(timeoutMillis, undefined, signal));
+    return this.#write(method, request, this.attempts(timeoutMillis, undefined, signal));
   }
 
   async #write<M extends Write>(
@@ -151,14 +146,20 @@ export class Calls {
     return answer;
   }
 
-  async commit(request: Request<'Txn'>, deadline?: number): Promise<Response<'Txn'>> {
+  async commit(request: Request<'Txn'>, scope: Scope = {}): Promise<Response<'Txn'>> {
     const { writes = [] } = request;
+    const { signal } = scope;
     const bytes = writes.reduce((sum, write) => sum + (write.put?.value?.length ?? 0), 0);
     const apply = (millis: number) =>
-      this.#applyOnce('Txn', decidingKey(request), request, this.#attempts(millis, this.#budget));
+      this.#applyOnce(
+        'Txn',
+        decidingKey(request),
+        request,
+        this.attempts(millis, this.#budget, signal),
+      );
     const answer = await (writes.length > 0
-      ? this.#window(this.#writes).run(bytes, deadline, apply)
-      : this.#repeat('Txn', request, STRONG, deadline));
+      ? writeUnlessAborted(this.#window(this.#writes).run(bytes, scope, apply), signal)
+      : this.#repeat('Txn', request, STRONG, scope));
     for (const seen of answer.seen) this.nodes.offsets.onRange(seen, seen);
     return answer;
   }
@@ -189,6 +190,7 @@ export class Calls {
           seenOffset ??= await this.#fetchOffset(connection, key, level, attempts.timeoutMillis);
         }
         request.writeId = { clientId: this.#clientId, sequence, seenOffset, attempt };
+        attempts.requireWanted();
         sent = true;
         const answer = await connection.call(method, request, attempts.timeoutMillis);
         this.#budget.onSuccess();
@@ -214,10 +216,10 @@ export class Calls {
   }
 
   /** Prefers a transaction, because Clear has no write id. */
-  async clear(range: Range, consistency: number, deadline?: number): Promise<void> {
+  async clear(range: Range, consistency: number, scope: Scope = {}): Promise<void> {
     if (consistency === STRONG) {
       try {
-        await this.commit({ writes: [{ clear: range }] }, deadline);
+        await this.commit({ writes: [{ clear: range }] }, scope);
         return;
       } catch (error) {
         requireFailure(error);
@@ -225,21 +227,24 @@ export class Calls {
         if (!clearMayWork || error.outcome !== 'NOT_APPLIED') throw error;
       }
     }
-    const answer = await this.#clearWithoutId(range, consistency, deadline);
+    const cleared = this.#clearWithoutId(range, consistency, scope);
+    const answer = await writeUnlessAborted(cleared, scope.signal);
     for (const seen of answer.seen) this.nodes.offsets.onRange(seen, seen);
   }
 
   async #clearWithoutId(
     range: Range,
     consistency: number,
-    deadline?: number,
+    scope: Scope = {},
   ): Promise<Response<'Clear'>> {
-    for (const attempts = this.#attempts(this.#leftMillis(deadline), this.#budget); ;) {
+    const attempts = this.attempts(this.leftMillis(scope.deadline), this.#budget, scope.signal);
+    for (;;) {
       let sent = false;
       try {
         const connection = await attempts.connect();
         // Finds a dead node before the outcome is in doubt.
         await this.#fetchOffset(connection, range.start, EVENTUAL, attempts.timeoutMillis);
+        attempts.requireWanted();
         sent = true;
         return await connection.call('Clear', { range, consistency }, attempts.leftMillis);
       } catch (error) {
@@ -249,47 +254,6 @@ export class Calls {
       }
     }
   }
-
-  async *scan<M extends 'Scan' | 'Keys'>(
-    method: M,
-    { range, reverse, limit, consistency, timeoutMillis, deadline }: Scan,
-  ): AsyncGenerator<Response<M>> {
-    if (limit === 0 || range.isEmpty()) return;
-    const { offsets } = this.nodes;
-    const seen = consistency === SESSION ? offsets.forSession(range) : [];
-    let after: Buffer | undefined;
-    for (const attempts = this.#attempts(timeoutMillis ?? this.#leftMillis(deadline)); ;) {
-      let stream: Stream<Response<M>> | undefined;
-      try {
-        const left = limit === Infinity ? undefined : toLong(limit);
-        const request: Request<'Scan'> = { range, reverse, consistency, seen, after, limit: left };
-        stream = (await attempts.connect()).stream(method, request as Request<M>);
-        for (let chunk; (chunk = await stream.read(attempts.timeoutMillis));) {
-          if (chunk.read) offsets.onRange(chunk.read, required(chunk.header));
-          yield chunk;
-          const found = keysOf(chunk);
-          if (found.length === 0) continue;
-          after = found.at(-1);
-          limit -= found.length;
-          if (limit === 0 && consistency !== ONE_MOMENT) return;
-          if (deadline === undefined) attempts.onProgress();
-        }
-        return;
-      } catch (error) {
-        requireFailure(error);
-        if (consistency === ONE_MOMENT && after && TRANSIENT.includes(error.reason)) {
-          throw new CairnError('MOMENT_LOST', `Scan again. ${error.message}`);
-        }
-        await attempts.onFailure(error);
-      } finally {
-        stream?.close();
-      }
-    }
-  }
-}
-
-function keysOf(chunk: Response<'Scan' | 'Keys'>): Buffer[] {
-  return 'keys' in chunk ? chunk.keys : chunk.entries.map((entry) => entry.key);
 }
 
 /** Returns the key whose shard deduplicates the transaction, as TxnKeys.java defines it. */

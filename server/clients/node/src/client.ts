@@ -1,7 +1,8 @@
+import { writeUnlessAborted } from './abort';
 import * as check from './arguments';
 import { type Decode, encode } from './arguments';
 import { BulkWrite, multiGet } from './bulk';
-import { Calls, type Scan } from './calls';
+import { Calls } from './calls';
 import { CairnError, required } from './errors';
 import { Lock, type TransactOptions } from './lock';
 import { fromLong, toLong } from './long';
@@ -20,13 +21,16 @@ import type {
   PutOptions,
   ReadOptions,
   ScanOptions,
+  TupleRange,
   WatchOptions,
   WriteOptions,
 } from './options';
 import { EMPTY, Range, RANGE_OPTIONS, successor } from './range';
+import { scan, type Scan } from './scan';
 import { Credentials, parseEndpoints } from './settings';
 import { Transaction } from './transaction';
-import { Watch } from './watch';
+import { Tuple } from './tuple';
+import { type TupleWatch, Watch } from './watch';
 import type { Value } from './wire';
 
 const CREDENTIALS = [
@@ -37,11 +41,12 @@ const CREDENTIALS = [
   'tokenFile',
   'insecure',
 ] as const;
-const LEVEL_OPTIONS = ['level', 'timeoutMillis'] as const;
-const CONDITION_OPTIONS = ['ifVersion', 'ifValue', 'timeoutMillis'] as const;
+const CALL_OPTIONS = ['timeoutMillis', 'signal'] as const;
+const LEVEL_OPTIONS = ['level', ...CALL_OPTIONS] as const;
+const CONDITION_OPTIONS = ['ifVersion', 'ifValue', ...CALL_OPTIONS] as const;
 const DELETE_OPTIONS = [...CONDITION_OPTIONS, 'ifPresent', 'level'] as const;
 const PUT_OPTIONS = ['ttlMillis', 'keepExpiry', 'ifAbsent', ...DELETE_OPTIONS] as const;
-const WATCH_OPTIONS = [...RANGE_OPTIONS, 'snapshot', 'cursor', 'timeoutMillis', 'signal'] as const;
+const WATCH_OPTIONS = [...RANGE_OPTIONS, 'snapshot', 'cursor', ...CALL_OPTIONS] as const;
 
 /** Returns a client, which opens its connection with the first call. */
 export function connect(options: ConnectOptions = {}): Client {
@@ -62,6 +67,11 @@ export interface Entry<T = string> {
   version: bigint;
   /** The approximate time left, or undefined without an expiry. */
   ttlMillis: number | undefined;
+}
+
+/** A stored key that was asked for by a tuple. */
+export interface TupleEntry<T = string> extends Omit<Entry<T>, 'key'> {
+  key: Tuple;
 }
 
 /** A client of one cluster; get it from `connect`. It returns keys and values as `T`. */
@@ -89,15 +99,17 @@ export class Client<T = string> {
   }
 
   /** Like `get`, but with the version and the time to live. */
-  async getEntry(key: Data, options: ReadOptions = {}): Promise<Entry<T> | undefined> {
+  getEntry(key: Tuple, options?: ReadOptions): Promise<TupleEntry<T> | undefined>;
+  getEntry(key: Data, options?: ReadOptions): Promise<Entry<T> | undefined>;
+  async getEntry(key: Data, options: ReadOptions = {}) {
     const raw = encode(key, 'key');
     const { value } = await this.#read('Get', raw, options);
-    return value ? this.#entry(raw, value) : undefined;
+    return value ? this.#entry(key instanceof Tuple ? key : this.#decode(raw), value) : undefined;
   }
 
-  #entry(key: Buffer, value: Value): Entry<T> {
+  #entry<K>(key: K, value: Value) {
     return {
-      key: this.#decode(key),
+      key,
       value: this.#decode(value.data),
       version: fromLong(value.version),
       ttlMillis: Number(fromLong(value.ttlMillis)) || undefined,
@@ -109,22 +121,22 @@ export class Client<T = string> {
   }
 
   #read<M extends 'Get' | 'Exists'>(method: M, key: Buffer, options: ReadOptions) {
-    const deadline = check.call(options, LEVEL_OPTIONS);
+    const scope = check.call(options, LEVEL_OPTIONS);
     const consistency = check.consistency(options.level, check.READ_LEVELS);
-    return this.#calls.read(method, key, consistency, deadline);
+    return this.#calls.read(method, key, consistency, scope);
   }
 
   /** Returns the values in the order of the keys, with undefined for a key that does not exist. */
   async multiGet(keys: Iterable<Data>, options: ReadOptions = {}): Promise<(T | undefined)[]> {
-    const deadline = check.call(options, LEVEL_OPTIONS);
+    const scope = check.call(options, LEVEL_OPTIONS);
     const consistency = check.consistency(options.level, check.READ_LEVELS);
-    const values = await multiGet(this.#calls, check.keys(keys), consistency, deadline);
+    const values = await multiGet(this.#calls, check.keys(keys), consistency, scope);
     return values.map((value) => (value ? this.#decode(value.data) : undefined));
   }
 
   /** Returns the key's new version, or undefined if the condition did not hold. */
   async put(key: Data, value: Data, options: PutOptions = {}): Promise<bigint | undefined> {
-    const deadline = check.call(options, PUT_OPTIONS);
+    const scope = check.call(options, PUT_OPTIONS);
     const request = {
       key: encode(key, 'key'),
       value: encode(value, 'value'),
@@ -133,31 +145,32 @@ export class Client<T = string> {
       ttlMillis: check.ttl(options.ttlMillis),
       keepExpiry: check.flag(options.keepExpiry, 'keepExpiry'),
     };
-    const answer = await this.#calls.write('Put', request, deadline);
+    const answer = await this.#calls.write('Put', request, scope);
     return answer.notMet ? undefined : fromLong(answer.version);
   }
 
   /** Writes many entries, but not atomically. A `PutAllError` tells which of them have failed. */
   async putAll(entries: Entries, options: PutAllOptions = {}): Promise<void> {
-    const deadline = check.call(options, ['ttlMillis', 'keepExpiry', ...LEVEL_OPTIONS]);
+    const scope = check.call(options, ['ttlMillis', 'keepExpiry', ...LEVEL_OPTIONS]);
     const consistency = check.consistency(options.level, check.WRITE_LEVELS);
     const expiry = {
       ttlMillis: check.ttl(options.ttlMillis),
       keepExpiry: check.flag(options.keepExpiry, 'keepExpiry'),
     };
     check.several(entries, '[key, value] pairs, such as a Map or Object.entries(object)');
-    await new BulkWrite(this.#calls, consistency, expiry, deadline).run(entries);
+    const write = new BulkWrite(this.#calls, consistency, expiry, scope).run(entries);
+    await writeUnlessAborted(write, scope.signal);
   }
 
   /** Returns false if the condition did not hold. Use `ifPresent` to learn if the key existed. */
   async delete(key: Data, options: DeleteOptions = {}): Promise<boolean> {
-    const deadline = check.call(options, DELETE_OPTIONS);
+    const scope = check.call(options, DELETE_OPTIONS);
     const request = {
       key: encode(key, 'key'),
       consistency: check.consistency(options.level, check.WRITE_LEVELS),
       condition: check.condition(options),
     };
-    return !(await this.#calls.write('Delete', request, deadline)).notMet;
+    return !(await this.#calls.write('Delete', request, scope)).notMet;
   }
 
   /** Adds to a counter, and returns the sum. Pass a bigint if the sum can exceed 2^53. */
@@ -168,13 +181,13 @@ export class Client<T = string> {
     delta: number | bigint = 1,
     options: IncrementOptions = {},
   ): Promise<number | bigint> {
-    const deadline = check.call(options, ['ttlMillis', 'timeoutMillis']);
+    const scope = check.call(options, ['ttlMillis', ...CALL_OPTIONS]);
     const request = {
       key: encode(key, 'key'),
       delta: toLong(check.int64(delta, 'delta')),
       ttlMillis: check.ttl(options.ttlMillis),
     };
-    const sum = fromLong((await this.#calls.write('Increment', request, deadline)).value);
+    const sum = fromLong((await this.#calls.write('Increment', request, scope)).value);
     if (typeof delta === 'bigint') return sum;
     if (Number.isSafeInteger(Number(sum))) return Number(sum);
     throw new CairnError(
@@ -195,49 +208,60 @@ export class Client<T = string> {
   }
 
   async #setExpiry(key: Data, ttlMillis: number, options: Conditions): Promise<boolean> {
-    const deadline = check.call(options, CONDITION_OPTIONS);
+    const scope = check.call(options, CONDITION_OPTIONS);
     const request = {
       key: encode(key, 'key'),
       ttlMillis: toLong(ttlMillis),
       condition: check.condition(options),
     };
-    return !(await this.#calls.write('SetExpiry', request, deadline)).notMet;
+    return !(await this.#calls.write('SetExpiry', request, scope)).notMet;
   }
 
   /** Streams the entries of a range in key order. */
-  async *scan(options: ScanOptions = {}): AsyncIterableIterator<Entry<T>> {
+  scan(options: ScanOptions & TupleRange): AsyncIterableIterator<TupleEntry<T>>;
+  scan(options?: ScanOptions): AsyncIterableIterator<Entry<T>>;
+  async *scan(options: ScanOptions = {}): AsyncIterableIterator<object> {
     check.atMost(1, arguments.length);
-    for await (const { entries } of this.#calls.scan('Scan', scanOf(options))) {
-      for (const { key, value } of entries) yield this.#entry(key, required(value));
+    const wanted = scanOf(options, false);
+    const decodeKey = check.keysIn(options, this.#decode);
+    for await (const { entries } of scan(this.#calls, wanted)) {
+      for (const { key, value } of entries) {
+        wanted.signal?.throwIfAborted();
+        yield this.#entry(decodeKey(key), required(value));
+      }
     }
   }
 
   /** Like `scan`, but transfers only the keys. */
-  async *keys(options: ScanOptions = {}): AsyncIterableIterator<T> {
+  keys(options: ScanOptions & TupleRange): AsyncIterableIterator<Tuple>;
+  keys(options?: ScanOptions): AsyncIterableIterator<T>;
+  async *keys(options: ScanOptions = {}): AsyncIterableIterator<T | Tuple> {
     check.atMost(1, arguments.length);
-    for await (const { keys } of this.#calls.scan('Keys', scanOf(options))) {
-      for (const key of keys) yield this.#decode(key);
+    const wanted = scanOf(options, true);
+    const decodeKey = check.keysIn(options, this.#decode);
+    for await (const { entries } of scan(this.#calls, wanted)) {
+      for (const { key } of entries) {
+        wanted.signal?.throwIfAborted();
+        yield decodeKey(key);
+      }
     }
   }
 
   /** Deletes the keys with a prefix, or from `start` up to but excluding `end`. */
   async clear(options: ClearOptions): Promise<void> {
     check.atMost(1, arguments.length);
-    const deadline = check.call(options, [...RANGE_OPTIONS, ...LEVEL_OPTIONS]);
-    const range = Range.of(options);
+    const scope = check.call(options, [...RANGE_OPTIONS, ...LEVEL_OPTIONS]);
+    const range = Range.toClear(options);
     const consistency = check.consistency(options.level, check.WRITE_LEVELS);
-    if (!options.prefix?.length && !(options.start?.length && options.end?.length)) {
-      throw new TypeError('clear needs a prefix, or a start and an end; see also clearAll');
-    }
-    if (!range.isEmpty()) await this.#calls.clear(range, consistency, deadline);
+    if (!range.isEmpty()) await this.#calls.clear(range, consistency, scope);
   }
 
   /** Deletes every key of the cluster. */
   async clearAll(options: WriteOptions = {}): Promise<void> {
-    const deadline = check.call(options, LEVEL_OPTIONS);
+    const scope = check.call(options, LEVEL_OPTIONS);
     // Starts at the smallest valid key, because a write id needs the offset of a key.
     const all = new Range(successor(EMPTY), EMPTY);
-    await this.#calls.clear(all, check.consistency(options.level, check.WRITE_LEVELS), deadline);
+    await this.#calls.clear(all, check.consistency(options.level, check.WRITE_LEVELS), scope);
   }
 
   /** Runs `work` as a transaction, again after each conflict, and returns its result. */
@@ -245,14 +269,14 @@ export class Client<T = string> {
     work: (transaction: Transaction<T>) => R | Promise<R>,
     options: TransactOptions = {},
   ): Promise<R> {
-    const deadline = check.call(options, ['lock', 'timeoutMillis']);
+    const scope = check.call(options, ['lock', ...CALL_OPTIONS]);
     if (options instanceof Lock || ('lock' in options && !(options.lock instanceof Lock))) {
       throw new TypeError('expected { lock }, with the awaited result of client.lock');
     }
-    return Transaction.run(this.#calls, this.#decode, work, options.lock?.ownership, deadline);
+    return Transaction.run(this.#calls, this.#decode, work, options.lock?.ownership, scope);
   }
 
-  /** Waits for a lock. Release it in a `finally` block. */
+  /** Waits for a lock. Declare it with `await using`, or release it in a `finally` block. */
   async lock(name: Data, options: LockOptions = {}): Promise<Lock> {
     check.options(options, ['ttlMillis', 'waitMillis', 'signal']);
     check.atMost(2, arguments.length);
@@ -264,13 +288,16 @@ export class Client<T = string> {
   }
 
   /** Returns a watch that has begun, so it misses no later change. */
-  async watch(options: WatchOptions = {}): Promise<Watch<T>> {
+  watch(options: WatchOptions & TupleRange): Promise<TupleWatch<T>>;
+  watch(options?: WatchOptions): Promise<Watch<T>>;
+  async watch(options: WatchOptions = {}): Promise<unknown> {
     check.atMost(1, arguments.length);
-    const deadline = check.call(options, WATCH_OPTIONS);
+    const { deadline, signal } = check.call(options, WATCH_OPTIONS);
     const request: Request<'Watch'> = { ranges: [Range.of(options)] };
     if (options.cursor !== undefined) request.cursor = encode(options.cursor, 'cursor');
     else if (check.flag(options.snapshot, 'snapshot')) request.snapshot = true;
-    return Watch.begin(this.#calls, request, this.#decode, deadline, check.signal(options.signal));
+    const decodeKey = check.keysIn(options, this.#decode);
+    return Watch.begin(this.#calls, request, this.#decode, deadline, signal, decodeKey);
   }
 
   /** Releases the locks, ends the watches, and fails the calls in flight. */
@@ -278,12 +305,19 @@ export class Client<T = string> {
     await Promise.all([...this.#openLocks].map((lock) => lock.close()));
     this.#calls.nodes.close();
   }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
 }
 
-function scanOf(options: ScanOptions): Scan {
-  check.options(options, [...RANGE_OPTIONS, 'limit', 'reverse', ...LEVEL_OPTIONS]);
+function scanOf(options: ScanOptions, keysOnly: boolean): Scan {
+  check.options(options, [...RANGE_OPTIONS, 'after', 'limit', 'reverse', ...LEVEL_OPTIONS]);
   return {
     range: Range.of(options),
+    after: check.after(options.after),
+    keysOnly,
+    signal: check.signal(options.signal),
     reverse: check.flag(options.reverse, 'reverse'),
     limit: check.limit(options.limit),
     consistency: check.consistency(options.level, check.SCAN_LEVELS),

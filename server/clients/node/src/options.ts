@@ -1,5 +1,7 @@
+import type { Tuple } from './tuple';
+
 /** A key or value. Text is stored as UTF-8. */
-export type Data = string | Uint8Array;
+export type Data = string | Uint8Array | Tuple;
 
 /** Pairs of a key and a value, such as a Map, an array or a generator. */
 export type Entries = Iterable<readonly [Data, Data]> | AsyncIterable<readonly [Data, Data]>;
@@ -23,6 +25,8 @@ export interface ConnectOptions {
 export interface CallOptions {
   /** The limit for this whole call, instead of the client's. */
   timeoutMillis?: number;
+  /** Makes the call throw the signal's reason. A write that was sent may still be applied. */
+  signal?: AbortSignal;
 }
 
 export interface ReadOptions extends CallOptions {
@@ -62,14 +66,20 @@ export interface IncrementOptions extends CallOptions {
 
 /** The keys with a prefix, or from `start` up to but excluding `end`. */
 export interface KeyRange {
+  /** A tuple matches whole parts only. */
   prefix?: Data;
   start?: Data;
   end?: Data;
 }
 
+/** A range that is given by a tuple. Its keys are returned as tuples. */
+export type TupleRange = { prefix: Tuple } | { start: Tuple } | { end: Tuple };
+
 export interface ClearOptions extends KeyRange, WriteOptions {}
 
 export interface TransactionScanOptions extends KeyRange {
+  /** Begins behind this key, in the scan's direction: pass the last key of the previous page. */
+  after?: Data;
   limit?: number;
   reverse?: boolean;
 }
@@ -78,6 +88,8 @@ export interface ScanOptions extends TransactionScanOptions {
   level?: 'strong' | 'eventual' | 'session' | 'one_moment';
   /** How long the scan may go without progress. */
   timeoutMillis?: number;
+  /** Ends the scan. Its loop then throws the signal's reason. */
+  signal?: AbortSignal;
 }
 
 export interface LockOptions {

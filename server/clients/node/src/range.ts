@@ -1,5 +1,6 @@
 import { encode } from './arguments';
-import type { KeyRange } from './options';
+import type { Data, KeyRange } from './options';
+import { Tuple } from './tuple';
 
 export const EMPTY: Buffer = Buffer.alloc(0);
 export const RANGE_OPTIONS = ['prefix', 'start', 'end'] as const;
@@ -32,10 +33,24 @@ export class Range {
       throw new RangeError('start must not be after end');
     }
     if (!('prefix' in given)) return bounds;
-    if (start.length > 0 || end.length > 0)
-      throw new TypeError('give either a prefix, or a start and an end');
+    if (bounds.start.length > 0 || bounds.end.length > 0) {
+      throw new TypeError('give either a prefix, or a start and an end; a scan also takes after');
+    }
     const prefix = encode(given.prefix, 'prefix');
-    return new Range(prefix, endOfPrefix(prefix));
+    // No part begins with 0xff. Behind a tuple's last byte, it would continue the last part.
+    const isTuple = given.prefix instanceof Tuple && prefix.length > 0;
+    return new Range(
+      prefix,
+      isTuple ? Buffer.concat([prefix, Buffer.of(0xff)]) : endOfPrefix(prefix),
+    );
+  }
+
+  /** Refuses a range that a slip may have opened to one side. */
+  static toClear(given: KeyRange): Range {
+    const range = Range.of(given);
+    const has = (bound?: Data) => bound !== undefined && encode(bound, 'bound').length > 0;
+    if (has(given.prefix) || (has(given.start) && has(given.end))) return range;
+    throw new TypeError('clear needs a prefix, or a start and an end; see also clearAll');
   }
 
   isEmpty(): boolean {

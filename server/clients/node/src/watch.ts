@@ -10,6 +10,7 @@ import type { Request, Stream } from './messages';
 import type { Data } from './options';
 import { EMPTY, Range, successor } from './range';
 import type { Route } from './route';
+import type { Tuple } from './tuple';
 import type * as wire from './wire';
 
 const TYPES = [undefined, 'put', 'delete', 'expired', 'range_delete', 'entry'] as const;
@@ -27,11 +28,25 @@ export interface Change<T = string> {
   affects(key: Data): boolean;
 }
 
+/** A change in a range that was given by a tuple. */
+export interface TupleChange<T = string> extends Omit<Change<T>, 'key'> {
+  key: Tuple;
+}
+
+/** A watch of a range that was given by a tuple. */
+export interface TupleWatch<T = string>
+  extends
+    AsyncIterableIterator<TupleChange<T>>,
+    Pick<Watch, 'cursor' | 'close'>,
+    AsyncDisposable,
+    Disposable {}
+
 /** An async iterator of changes, which resumes after failures. Leaving its loop closes it. */
 export class Watch<T = string> implements AsyncIterableIterator<Change<T>> {
   readonly #calls: Calls;
   readonly #request: Request<'Watch'>;
   readonly #decode: Decode<T>;
+  readonly #decodeKey: Decode<T>;
   /** A generator, because it queues concurrent calls of `next`. */
   readonly #changes = this.#read();
   readonly #closed = new AbortController();
@@ -52,9 +67,10 @@ export class Watch<T = string> implements AsyncIterableIterator<Change<T>> {
     decode: Decode<T>,
     deadline = performance.now() + calls.timeoutMillis,
     signal?: AbortSignal,
+    decodeKey = decode,
   ): Promise<Watch<T>> {
-    await unlessAborted(calls.limits(deadline, signal), signal);
-    const watch = new Watch(calls, request, decode, deadline, signal);
+    await calls.limits({ deadline, signal });
+    const watch = new Watch(calls, request, decode, deadline, signal, decodeKey);
     try {
       // The first message fixes the starting point.
       while (!(await unlessAborted(watch.#receive(), signal)));
@@ -72,10 +88,12 @@ export class Watch<T = string> implements AsyncIterableIterator<Change<T>> {
     decode: Decode<T>,
     deadline: number,
     signal?: AbortSignal,
+    decodeKey = decode,
   ) {
     this.#calls = calls;
     this.#request = { ...request, grouped: true, heartbeatMillis: HEARTBEAT_MILLIS };
     this.#decode = decode;
+    this.#decodeKey = decodeKey;
     this.#signal = signal;
     this.#route = calls.nodes.addWatch(this);
     this.#attempts = this.#newAttempts(Math.max(0, deadline - performance.now()));
@@ -112,6 +130,15 @@ export class Watch<T = string> implements AsyncIterableIterator<Change<T>> {
     this.#signal?.removeEventListener('abort', this.#onAbort);
     this.#calls.nodes.removeWatch(this);
     this.#endStream();
+  }
+
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    this.close();
+    return Promise.resolve();
   }
 
   #endStream(): void {
@@ -184,7 +211,7 @@ export class Watch<T = string> implements AsyncIterableIterator<Change<T>> {
     this.#calls.nodes.offsets.onChange(keys, fromLong(version));
     return {
       type,
-      key: this.#decode(change.key, isRange),
+      key: this.#decodeKey(change.key, isRange),
       value: type === 'put' || type === 'entry' ? this.#decode(data) : undefined,
       version: fromLong(version),
       affects: (key) => keys.has(encode(key, 'key')),

@@ -1,6 +1,6 @@
+import { onAbort, type Scope } from './abort';
 import { CairnError } from './errors';
 
-const MAX_CALLS = 128;
 const MAX_BYTES = 4 << 20;
 
 interface Waiter {
@@ -20,64 +20,81 @@ interface Waiter {
  */
 export class Window {
   readonly #timeoutMillis: number;
+  #width: number;
   #calls = 0;
   #bytes = 0;
   #first?: Waiter;
   #last?: Waiter;
   #succeededAt = 0;
 
-  constructor(timeoutMillis: number) {
+  constructor(timeoutMillis: number, width: number) {
     this.#timeoutMillis = timeoutMillis;
+    this.#width = width;
   }
 
-  /**
-   * Passes the call its time limit. Unless it has a deadline of its own, its time in the queue
-   * counts only while no call succeeds.
-   */
-  async run<R>(
-    bytes: number,
-    deadline: number | undefined,
-    call: (leftMillis: number) => Promise<R>,
-  ): Promise<R> {
+  /** The most calls in flight. */
+  get width(): number {
+    return this.#width;
+  }
+
+  set width(calls: number) {
+    this.#width = calls;
+    this.#admitWaiters();
+  }
+
+  /** Passes the call its time limit. */
+  async run<R>(bytes: number, scope: Scope, call: (leftMillis: number) => Promise<R>): Promise<R> {
+    const { deadline } = scope;
     let leftMillis = deadline === undefined ? this.#timeoutMillis : deadline - performance.now();
-    if (this.#first || !this.#tryEnter(bytes)) leftMillis = await this.#wait(bytes, deadline);
+    if (!this.tryEnter(bytes)) leftMillis = await this.wait(bytes, scope);
     try {
       if (leftMillis <= 0) throw notSent();
       const result = await call(leftMillis);
-      this.#succeededAt = performance.now();
+      this.onSuccess();
       return result;
     } finally {
-      this.#leave(bytes);
+      this.leave(bytes);
     }
   }
 
-  #tryEnter(bytes: number): boolean {
-    if (this.#calls >= MAX_CALLS || this.#bytes >= MAX_BYTES) return false;
+  /** Fails while calls are waiting, because they enter as soon as there is room. */
+  tryEnter(bytes: number): boolean {
+    if (this.#calls >= this.#width || this.#bytes >= MAX_BYTES) return false;
     this.#calls++;
     this.#bytes += bytes;
     return true;
   }
 
-  /** Returns the time that is left when the call has entered. */
-  #wait(bytes: number, deadline: number | undefined): Promise<number> {
+  /**
+   * Returns the time that is left when the call has entered. Unless it has a deadline of its own,
+   * its time in the queue counts only while no call succeeds.
+   */
+  wait(bytes: number, { deadline, signal }: Scope): Promise<number> {
     const queuedAt = performance.now();
     const leftMillis = () =>
       (deadline ?? Math.max(queuedAt, this.#succeededAt) + this.#timeoutMillis) - performance.now();
     return new Promise((resolve, reject) => {
+      signal?.throwIfAborted();
       let timer: NodeJS.Timeout | undefined;
-      const admit = () => {
+      const forget = signal && onAbort(signal, () => fail(signal.reason as Error));
+      const dequeue = () => {
         clearTimeout(timer);
+        forget?.();
+        this.#remove(waiter);
+      };
+      const admit = () => {
+        dequeue();
         resolve(leftMillis());
+      };
+      const fail = (error: Error) => {
+        dequeue();
+        reject(error);
       };
       const waiter: Waiter = { bytes, freshUntil: queuedAt + leftMillis() / 2, admit };
       const maybeExpire = () => {
         const millis = Math.ceil(leftMillis());
-        if (millis > 0) {
-          timer = setTimeout(maybeExpire, millis);
-        } else {
-          this.#remove(waiter);
-          reject(notSent());
-        }
+        if (millis > 0) timer = setTimeout(maybeExpire, millis);
+        else fail(notSent());
       };
       this.#enqueue(waiter);
       maybeExpire();
@@ -98,15 +115,22 @@ export class Window {
     else this.#last = previous;
   }
 
-  #leave(bytes: number): void {
+  onSuccess(): void {
+    if (this.#first) this.#succeededAt = performance.now();
+  }
+
+  leave(bytes: number): void {
     this.#calls--;
     this.#bytes -= bytes;
+    this.#admitWaiters();
+  }
+
+  #admitWaiters(): void {
     while (this.#first && this.#last) {
       const now = performance.now();
       const overtakes = this.#first.freshUntil < now && now < this.#last.freshUntil;
       const waiter = overtakes ? this.#last : this.#first;
-      if (!this.#tryEnter(waiter.bytes)) return;
-      this.#remove(waiter);
+      if (!this.tryEnter(waiter.bytes)) return;
       waiter.admit();
     }
   }

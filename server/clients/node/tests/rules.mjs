@@ -279,6 +279,77 @@ describe('a transaction', () => {
   });
 });
 
+describe('transactions of one client', () => {
+  /** A node that stores keys, and counts the runs of the functions. */
+  async function busy(t) {
+    const node = await Node.start(t);
+    const stored = new Map();
+    node.Get = ({ key }) => ({ value: stored.get(`${key}`) });
+    node.Txn = ({ checks, writes }) => {
+      const holds = ({ key, condition }) =>
+        `${stored.get(`${key}`)?.version}` === `${condition.version}`;
+      if (!checks.every(holds)) return { notMet: true };
+      for (const { put } of writes) {
+        const version = (stored.get(`${put.key}`)?.version ?? 0) + 1;
+        stored.set(`${put.key}`, { data: put.value, version });
+      }
+    };
+    const state = { store: connect(t, node), runs: 0 };
+    state.add = (keys) =>
+      state.store.transact(async (tx) => {
+        state.runs++;
+        for (const key of keys) tx.put(key, `${Number((await tx.get(key)) ?? 0) + 1}`);
+      });
+    return state;
+  }
+
+  test('run about once each on one key', async (t) => {
+    const state = await busy(t);
+    await parallel(500, () => state.add('a'));
+    equal(await state.store.get('a'), '500');
+    assert(state.runs < 550, `${state.runs} runs`);
+  });
+
+  test('may read busy keys in any order', async (t) => {
+    const state = await busy(t);
+    await parallel(60, (i) => state.add(['abc', 'cba', 'bca'][i % 3]));
+    equal(await parallel(3, (i) => state.store.get('abc'[i])), ['60', '60', '60']);
+    assert(state.runs < 150, `${state.runs} runs`);
+  });
+
+  test('do not wait for each other at other keys, nor for ever at the same', async (t) => {
+    const { store, add } = await busy(t);
+    const { promise: allHaveRead, resolve } = Promise.withResolvers();
+    let read = 0;
+    const meet = (i) =>
+      store.transact(async (tx) => {
+        await tx.get(i < 20 ? 'shared' : `own${i}`);
+        if (++read === 50) resolve();
+        await allHaveRead;
+      });
+    await parallel(50, meet);
+    const nested = async (tx) => (await tx.get('a'), await add('a'));
+    await parallel(10, () => store.transact(nested));
+    equal(await store.get('a'), '10');
+  });
+});
+
+describe('await using', () => {
+  test('closes a watch and a client', async (t) => {
+    const node = await Node.start(t);
+    const kept = connect(t, node);
+    {
+      await using store = kept;
+      {
+        await using watch = await store.watch();
+        equal((await next(watch)).key, 'node');
+      }
+      await until(() => node.watches.size === 0);
+    }
+    await fails('CLIENT_CLOSED', kept.get('a'));
+  });
+});
+
 // No client connects here, because none makes a call.
 describe('a token', () => {
   test('leaves loopback in clear only with insecure', (t) => {
@@ -501,12 +572,83 @@ describe('a signal', () => {
     equal(getEventListeners(signal, 'abort'), []);
   });
 
+  const everyCall = (store, options) => [
+    ...['get', 'getEntry', 'exists', 'delete', 'removeExpiry'].map((m) => store[m]('a', options)),
+    ...['increment', 'setExpiry'].map((method) => store[method]('a', 1, options)),
+    ...['scan', 'keys'].map((method) => store[method](options).next()),
+    store.scan({ limit: 1, ...options }).next(),
+    store.put('a', '1', options),
+    store.multiGet(['a'], options),
+    store.putAll([['a', '1']], options),
+    store.clear({ prefix: 'a', ...options }),
+    store.clearAll({ ...EVENTUAL, ...options }),
+    store.transact((tx) => tx.get('a'), options),
+    store.transact((tx) => tx.scan(), options),
+    store.transact((tx) => tx.put('a', '1'), options),
+    store.transact(() => NEVER, options),
+    store.watch(options),
+    store.lock('a', options),
+  ];
+
+  test('that has aborted lets no call send anything', async (t) => {
+    const node = await Node.start(t);
+    const store = connect(t, node);
+    const calls = everyCall(store, { signal: AbortSignal.abort(reason) });
+    await Promise.all(calls.map((call) => fails(isReason, call)));
+    await Promise.all(everyCall(store, { signal: {} }).map((call) => fails(TypeError, call)));
+    equal(node.calls, []);
+  });
+
+  test('ends calls that wait for an answer, and leaves no listener', async (t) => {
+    const node = await Node.start(t);
+    const store = connect(t, node);
+    const controller = new AbortController();
+    const { signal } = controller;
+    await Promise.all([store.get('a', { signal }), Array.fromAsync(store.scan({ signal }))]);
+    equal(getEventListeners(signal, 'abort'), []);
+    let asked = 0;
+    const methods = 'Get Exists MultiGet Page Scan Keys Watch Put Delete Increment SetExpiry Txn';
+    for (const method of methods.split(' ')) node[method] = () => (asked++, NEVER);
+    const calls = everyCall(store, { signal });
+    await until(() => asked >= calls.length - 1);
+    controller.abort(reason);
+    await Promise.all(calls.map((call) => fails(isReason, call)));
+  });
+
+  test('ends retries, and keeps a queued write or a transaction from being sent', async (t) => {
+    const node = await Node.start(t);
+    const store = connect(t, node);
+    const controller = new AbortController();
+    const { signal } = controller;
+    const { promise: gate, reject } = Promise.withResolvers();
+    const sent = [];
+    node.Put = ({ key }) => (sent.push(`${key}`), `${key}` === 'last' ? {} : gate);
+    const calls = [0, 1, 2, 3, 4, 5].map((i) =>
+      store.put(`${i}`, Buffer.alloc(1 << 20), { signal }),
+    );
+    calls.push(store.transact((tx) => (tx.put('a', '1'), gate.catch(ignore)), { signal }));
+    await until(() => sent.length >= 4);
+    controller.abort(reason);
+    await Promise.all(calls.map((call) => fails(isReason, call)));
+    reject(refusal('STORE_BUSY'));
+    await store.put('last', '');
+    equal([new Set(sent), node.requests('Txn')], [new Set([...'0123', 'last']), []]);
+  });
+
+  test('of a lost lock does not claim that a write was not applied', async (t) => {
+    const node = await Node.start(t);
+    const controller = new AbortController();
+    node.Put = () => (controller.abort(new cairn.CairnError('LOCK_LOST', 'lost')), NEVER);
+    const put = connect(t, node).put('a', '1', { signal: controller.signal });
+    await fails('LOCK_LOST', put, 'UNKNOWN');
+  });
+
   test('ends calls that wait for a connection', async (t) => {
     const balancer = await Balancer.start(t);
     const store = connect(t, balancer);
     const controller = new AbortController();
     const { signal } = controller;
-    const calls = [store.lock('a', { signal }), store.watch({ signal })];
+    const calls = everyCall(store, { signal });
     await until(() => balancer.sockets.length > 0);
     controller.abort(reason);
     await Promise.all(calls.map((call) => fails(isReason, call)));

@@ -21,7 +21,7 @@ import {
   secured,
   until,
 } from './support.mjs';
-import { runTable } from './table.mjs';
+import { runTable, runTuples } from './table.mjs';
 
 const [A, B, Z] = [P + 'a', P + 'b', P + 'z'];
 const LONG = { ttlMillis: 600_000 };
@@ -121,7 +121,10 @@ const scenarios = {
     equal(read, ['2', 'own', 'conflict']);
   },
 
-  table: () => runTable(store),
+  async table() {
+    await runTable(store);
+    await runTuples(store);
+  },
 
   async odd_data() {
     const texts = ['user/10', 'user/11', 'grüße 🪨', '\0', ' \n', '\ufeffmark', '\ufffd', ''];
@@ -206,6 +209,11 @@ const scenarios = {
     equal(await names(store.keys({ start: B, end: Z })), 'bn');
     equal([await stored({ limit: 0 }), await names(store.keys({ start: A, end: A }))], ['', '']);
     equal((await next(store.scan({ prefix: P }))).value, '1');
+    for (const limit of [9, undefined]) {
+      equal([await stored({ after: A, limit }), await stored({ after: Z, limit })], ['bnz', '']);
+      equal(await stored({ after: Z, reverse: true, limit }), 'nba');
+      equal(await stored({ after: undefined, limit }), 'abnz');
+    }
   },
 
   async clear() {
@@ -274,6 +282,24 @@ const scenarios = {
     equal(await scanBeside('z', { limit: 9 }), 'cnxz');
     equal(await scanBeside('o', { limit: 1, reverse: true }), 'x');
     equal(await scanBeside('z', { limit: 1, reverse: true }), 'z');
+    equal(await scanBeside('a', { limit: 2, after: P + 'c' }), 'nx');
+    equal(await scanBeside('d', { limit: 2, after: P + 'c' }), 'dn');
+    equal(await scanBeside('z', { after: P + 'x', reverse: true }), 'nc');
+    equal(await scanBeside('o', { after: P + 'x', reverse: true }), 'onc');
+    const refilled = await store.transact(async (tx) => {
+      tx.put(P + 'p', 'lost');
+      tx.clear({ start: P + 'd', end: P + 'q' });
+      tx.clear({ prefix: P + 'n' });
+      tx.increment(P + 'o', 5);
+      equal(await tx.multiGet([P + 'n', P + 'o', P + 'p']), [undefined, '5', undefined]);
+      await fill('m'); // no conflict, because the transaction has not read it
+      return names(new Map(await tx.scan({ prefix: P, limit: 3 })).keys());
+    });
+    equal([refilled, await stored(), await store.get(P + 'o')], ['cox', 'cox', '5']);
+    await fails(
+      TypeError,
+      store.transact((tx) => tx.clear({ start: P })),
+    );
     const longest = A.padEnd(64 << 10, 'a');
     await store.put(longest, '1');
     await store.transact(async (tx) => tx.delete((await tx.scan({ prefix: P, limit: 1 }))[0][0]));
@@ -285,8 +311,8 @@ const scenarios = {
       tx.put(A, `${Number((await tx.get(A)) ?? 0) - 1}`);
       tx.put(Z, `${Number((await tx.get(Z)) ?? 0) + 1}`);
     }
-    await parallel(8, () => store.transact(move));
-    equal([await store.get(A), await store.get(Z)], ['-8', '8']);
+    await parallel(40, () => store.transact(move));
+    equal([await store.get(A), await store.get(Z)], ['-40', '40']);
   },
 
   async watches() {

@@ -1,8 +1,9 @@
 // Runs server/clients/tests/table.json, which explains its own words.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { PutAllError } from 'cairn-client';
-import { connect, equal, P } from './support.mjs';
+import { dirname, join } from 'node:path';
+import { PutAllError, Tuple } from 'cairn-client';
+import { connect, equal, fails, next, P, until } from './support.mjs';
 
 const FILL = Array.from({ length: 5000 }, (_, i) => `~${i}=`);
 const NO_PAIRS = { NULL: null, TEXT: 'ab', TRIPLE: [P, '1', '2'], RECORD: { key: P, value: '1' } };
@@ -16,6 +17,50 @@ export async function runTable(store) {
       await play(store, row);
     }
   }
+}
+
+/** Checks the vectors of tuples.json, which lies beside the table. */
+export async function runTuples(store) {
+  const file = join(dirname(process.env.TABLE), 'tuples.json');
+  const { tuples, notTuples, notParts } = JSON.parse(readFileSync(file, 'utf8'));
+  const hex = (text) => Buffer.from(text, 'hex');
+  const partOf = ({ text, bytes, int }) => text ?? (int ? BigInt(int) : hex(bytes));
+  for (const { parts, packed, form } of tuples) {
+    const tuple = Tuple.of(...parts.map(partOf));
+    equal([tuple.pack(), `${tuple}`, Tuple.unpack(hex(packed))], [hex(packed), form, tuple]);
+  }
+  for (const { packed, why } of notTuples)
+    assert.throws(() => Tuple.unpack(hex(packed)), RangeError, why);
+  for (const part of [...notParts.map(partOf), 1.5, 2 ** 53, null, undefined, true, ['a']])
+    assert.throws(() => Tuple.of(part), /tuple|64 bits/);
+
+  const keys = tuples.map(({ parts }) => Tuple.of(P, ...parts.map(partOf)));
+  const watch = await store.watch({ prefix: Tuple.of(P) });
+  await store.putAll(keys.toReversed().map((key) => [key, '1']));
+  equal(await Array.fromAsync(store.keys({ prefix: Tuple.of(P) })), keys);
+  const prefix = Tuple.of(P, 'a');
+  const within = keys.filter(({ parts }) => parts[1] === 'a');
+  const page = await Array.fromAsync(store.scan({ prefix, after: prefix, limit: 1000 }));
+  equal(
+    page.map(({ key }) => key),
+    within.slice(1),
+  );
+  equal(
+    await store.transact((tx) => tx.scan({ prefix })),
+    within.map((key) => [key, '1']),
+  );
+  equal((await store.getEntry(prefix)).key, prefix);
+  await store.clear({ prefix });
+  await until(async () => {
+    const { type, key } = await next(watch);
+    equal(key.parts[0], P);
+    return type === 'range_delete';
+  });
+  watch.close();
+  await store.put(Buffer.concat([prefix.pack(), Buffer.from('text')]), '');
+  await fails('NOT_A_TUPLE', store.keys({ prefix }).next());
+  await fails(TypeError, store.clear({ prefix: Tuple.of() }));
+  await fails(TypeError, store.delete([P, 'a']));
 }
 
 /** Leaves out the entries of FILL. */
