@@ -185,6 +185,7 @@ export interface PipelineRequest {
   operations: PipelineOperation[];
 }
 export interface PipelineResponse {
+  limits: PipelineLimits | null;
   answers: PipelineAnswer[];
 }
 export interface WriteFailure {
@@ -269,19 +270,29 @@ export interface PipelineOperation {
   id: Long;
   timeoutMillis: number;
   get: Buffer;
+  multiGet: Buffer;
   exists: Buffer;
   put: Buffer;
   delete: Buffer;
   increment: Buffer;
+  txn: Buffer;
+  setExpiry: Buffer;
+}
+export interface PipelineLimits {
+  maxUnansweredBytes: Long;
+  maxMessageBytes: number;
 }
 export interface PipelineAnswer {
   id: Long;
   failure: PipelineFailure | null;
   get: Buffer;
+  multiGet: Buffer;
   exists: Buffer;
   put: Buffer;
   delete: Buffer;
   increment: Buffer;
+  txn: Buffer;
+  setExpiry: Buffer;
 }
 export interface TxnPut {
   key: Buffer;
@@ -511,6 +522,7 @@ export const schema = {
     operations: {"id": 1, "type": "PipelineOperation", "rule": "repeated"},
   } },
   PipelineResponse: { options, fields: {
+    limits: {"id": 1, "type": "PipelineLimits"},
     answers: {"id": 2, "type": "PipelineAnswer", "rule": "repeated"},
   } },
   WriteFailure: { options, fields: {
@@ -595,19 +607,29 @@ export const schema = {
     id: {"id": 1, "type": "uint64"},
     timeoutMillis: {"id": 2, "type": "uint32"},
     get: {"id": 3, "type": "bytes", "options": {"default": ""}},
+    multiGet: {"id": 4, "type": "bytes", "options": {"default": ""}},
     exists: {"id": 5, "type": "bytes", "options": {"default": ""}},
     put: {"id": 6, "type": "bytes", "options": {"default": ""}},
     delete: {"id": 7, "type": "bytes", "options": {"default": ""}},
     increment: {"id": 9, "type": "bytes", "options": {"default": ""}},
+    txn: {"id": 10, "type": "bytes", "options": {"default": ""}},
+    setExpiry: {"id": 12, "type": "bytes", "options": {"default": ""}},
+  } },
+  PipelineLimits: { options, fields: {
+    maxUnansweredBytes: {"id": 1, "type": "uint64"},
+    maxMessageBytes: {"id": 2, "type": "uint32"},
   } },
   PipelineAnswer: { options, fields: {
     id: {"id": 1, "type": "uint64"},
     failure: {"id": 2, "type": "PipelineFailure"},
     get: {"id": 3, "type": "bytes", "options": {"default": ""}},
+    multiGet: {"id": 4, "type": "bytes", "options": {"default": ""}},
     exists: {"id": 5, "type": "bytes", "options": {"default": ""}},
     put: {"id": 6, "type": "bytes", "options": {"default": ""}},
     delete: {"id": 7, "type": "bytes", "options": {"default": ""}},
     increment: {"id": 9, "type": "bytes", "options": {"default": ""}},
+    txn: {"id": 10, "type": "bytes", "options": {"default": ""}},
+    setExpiry: {"id": 11, "type": "bytes", "options": {"default": ""}},
   } },
   TxnPut: { options, fields: {
     key: {"id": 1, "type": "bytes", "options": {"default": ""}},

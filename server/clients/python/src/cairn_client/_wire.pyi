@@ -400,9 +400,11 @@ class PipelineRequest(Message):
     ) -> None: ...
 
 class PipelineResponse(Message):
+    limits: PipelineLimits
     answers: MutableSequence[PipelineAnswer]
     def __init__(
         self,
+        limits: PipelineLimits | None = ...,
         answers: MutableSequence[PipelineAnswer] | None = ...,
     ) -> None: ...
 
@@ -581,38 +583,59 @@ class PipelineOperation(Message):
     id: int
     timeout_millis: int
     get: bytes
+    multi_get: bytes
     exists: bytes
     put: bytes
     delete: bytes
     increment: bytes
+    txn: bytes
+    set_expiry: bytes
     def __init__(
         self,
         id: int | None = ...,
         timeout_millis: int | None = ...,
         get: bytes | None = ...,
+        multi_get: bytes | None = ...,
         exists: bytes | None = ...,
         put: bytes | None = ...,
         delete: bytes | None = ...,
         increment: bytes | None = ...,
+        txn: bytes | None = ...,
+        set_expiry: bytes | None = ...,
+    ) -> None: ...
+
+class PipelineLimits(Message):
+    max_unanswered_bytes: int
+    max_message_bytes: int
+    def __init__(
+        self,
+        max_unanswered_bytes: int | None = ...,
+        max_message_bytes: int | None = ...,
     ) -> None: ...
 
 class PipelineAnswer(Message):
     id: int
     failure: PipelineFailure
     get: bytes
+    multi_get: bytes
     exists: bytes
     put: bytes
     delete: bytes
     increment: bytes
+    txn: bytes
+    set_expiry: bytes
     def __init__(
         self,
         id: int | None = ...,
         failure: PipelineFailure | None = ...,
         get: bytes | None = ...,
+        multi_get: bytes | None = ...,
         exists: bytes | None = ...,
         put: bytes | None = ...,
         delete: bytes | None = ...,
         increment: bytes | None = ...,
+        txn: bytes | None = ...,
+        set_expiry: bytes | None = ...,
     ) -> None: ...
 
 class TxnPut(Message):
