@@ -39,6 +39,19 @@ public record ScanRange(byte[] start, byte[] end, boolean reverse, boolean keysO
     return end.length > 0 && Arrays.compareUnsigned(start, end) >= 0;
   }
 
+  /**
+   * Returns the keys that a scan in this direction finds after a key.
+   *
+   * @param key empty for all keys of the range
+   */
+  public ScanRange after(byte[] key, boolean inReverse) {
+    byte[] next = Arrays.copyOf(key, key.length + 1);
+    boolean movesStart = key.length > 0 && !inReverse && Arrays.compareUnsigned(next, start) > 0;
+    boolean movesEnd =
+        key.length > 0 && inReverse && (end.length == 0 || Arrays.compareUnsigned(key, end) < 0);
+    return new ScanRange(movesStart ? next : start, movesEnd ? key : end, inReverse, keysOnly);
+  }
+
   public ScanRange withKeysOnly() {
     return new ScanRange(start, end, reverse, true);
   }

@@ -50,7 +50,7 @@ class WireCompatibilityTest {
   @Test
   void aRenamedServiceIsFound() throws Exception {
     assertThat(broken(kv -> kv.replaceFirst("name: \"Kv\"", "name: \"KeyValue\"")))
-        .hasSize(12)
+        .hasSize(13)
         .allSatisfy(line -> assertThat(line).startsWith("method cairn.v1.Kv/"));
   }
 

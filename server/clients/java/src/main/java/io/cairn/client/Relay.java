@@ -31,6 +31,8 @@ import io.cairn.v1.IncrementRequest;
 import io.cairn.v1.IncrementResponse;
 import io.cairn.v1.MultiGetRequest;
 import io.cairn.v1.MultiGetResponse;
+import io.cairn.v1.PageRequest;
+import io.cairn.v1.PageResponse;
 import io.cairn.v1.PutRequest;
 import io.cairn.v1.PutResponse;
 import io.cairn.v1.ResponseHeader;
@@ -166,6 +168,10 @@ public final class Relay implements AutoCloseable {
             Function.identity(),
             nanos)
         .start(false);
+  }
+
+  public CompletableFuture<PageResponse> page(PageRequest request, long nanos) {
+    return PageCalls.of(client, request, () -> request).within(nanos).start(false);
   }
 
   public CompletableFuture<PutResponse> put(PutRequest request, long nanos) {

@@ -11,6 +11,7 @@ import io.cairn.client.internal.Failures;
 import io.cairn.client.internal.Node;
 import io.cairn.client.internal.Oversize;
 import io.cairn.client.internal.Probe;
+import io.cairn.client.internal.Rpc;
 import io.cairn.client.internal.ScanRetries;
 import io.cairn.client.internal.ShardMap;
 import io.cairn.client.internal.SnapshotReadLeaders;
@@ -19,7 +20,10 @@ import io.cairn.replication.core.position.Frontier.Span;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection;
 import io.cairn.v1.Consistency;
+import io.cairn.v1.Entry;
 import io.cairn.v1.MomentPart;
+import io.cairn.v1.PageRequest;
+import io.cairn.v1.PageResponse;
 import io.cairn.v1.ResponseHeader;
 import io.cairn.v1.ScanRequest;
 import io.cairn.v1.Seen;
@@ -27,13 +31,16 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import java.lang.ref.Cleaner;
 import java.util.ArrayList;
-import java.util.Arrays;
+import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +48,9 @@ import org.jspecify.annotations.Nullable;
  * the next keys, and the items arrive in messages called <i>chunks</i>. When that node has no more
  * of the range, it reports the remaining range, and the scan continues at another node. At most two
  * chunks wait here unread. The node sends the next one when the caller has read one.
+ *
+ * <p>A scan with a small limit needs no stream. It asks each shard for a {@linkplain PageCalls
+ * page}.
  *
  * <p>If the stream breaks, another one is opened after the last item that the caller got, from
  * whichever node then serves the next keys. A snapshot read ({@code oneMoment} in the options)
@@ -70,7 +80,18 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   private final Consumer<A> onHeader;
 
   private final Current<Q, A, T> current = new Current<>();
-  private final Cleaner.Cleanable cleanup;
+
+  /** Null until the scan opens a stream or a snapshot. */
+  private Cleaner.@Nullable Cleanable cleanup;
+
+  /** Turns the entries of a page into items; null if the scan reads streams. */
+  private @Nullable Function<Entry, T> ofPage;
+
+  /** The page that was asked for, and has not been taken yet. */
+  private @Nullable CompletableFuture<PageResponse> askedPage;
+
+  private Iterator<Entry> page = Collections.emptyIterator();
+  private boolean isLastPage;
 
   /** The part of the range that earlier nodes have not covered. */
   private KeyRange range;
@@ -89,7 +110,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   private boolean hasSnapshot;
 
   private boolean finished;
-  private @Nullable CairnException failed;
+  private @Nullable RuntimeException failed;
 
   private final ScanRetries retries;
 
@@ -114,7 +135,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     ConsistencyLevel asked = options.oneMoment() ? ConsistencyLevel.STRONG : options.level();
     this.level = asked == null ? client.options().defaultLevel() : asked;
     this.retries = new ScanRetries(client, isStrong());
-    this.cleanup = CLEANER.register(this, current::closeAll);
+    ofPage = PageCalls.canServe(options) ? rpc.ofPageOrNull() : null;
   }
 
   /**
@@ -177,11 +198,72 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     if ((options.limit() > 0 && returned >= options.limit())
         || (snapshot != null && !snapshot.hasPart())) {
       close();
+    } else if (ofPage != null) {
+      stepThroughPages(ofPage);
     } else if (current.stream == null) {
       open();
     } else {
       step(current.stream);
     }
+  }
+
+  private void stepThroughPages(Function<Entry, T> toItem) throws InterruptedException {
+    if (page.hasNext()) {
+      next = toItem.apply(page.next());
+    } else if (isLastPage) {
+      close();
+    } else {
+      takePage();
+    }
+  }
+
+  /**
+   * Asks for the first page without blocking, so that no thread has to wait for it.
+   *
+   * @return null if the scan reads streams
+   */
+  @Nullable CompletableFuture<PageResponse> askAheadOrNull() {
+    return ofPage == null ? null : askForPage(false);
+  }
+
+  private CompletableFuture<PageResponse> askForPage(boolean mayWait) {
+    PageRequest request =
+        PageRequest.newBuilder()
+            .setRange(range.toWire())
+            .setReverse(options.reverse())
+            .setLimit((int) itemsLeft())
+            .setConsistency(level.toWire())
+            .setAfter(after())
+            .setMaxStalenessMillis(client.maxStalenessMillis(level))
+            .setKeysOnly(rpc.keysOnly())
+            .build();
+    Supplier<PageRequest> attempt =
+        () ->
+            level == ConsistencyLevel.SESSION
+                ? request.toBuilder().addAllSeen(seen(map())).build()
+                : request;
+    CompletableFuture<PageResponse> asked = PageCalls.of(client, request, attempt).start(mayWait);
+    askedPage = asked;
+    return asked;
+  }
+
+  private void takePage() throws InterruptedException {
+    client.callbacks().requireMayBlock();
+    try {
+      PageResponse answer = (askedPage == null ? askForPage(true) : askedPage).get();
+      page = answer.getEntriesList().iterator();
+      isLastPage = !answer.hasRest();
+      range = isLastPage ? range : KeyRange.fromWire(answer.getRest());
+      if (answer.hasRead()) {
+        read.add(Positions.span(answer.getRead()));
+      }
+    } catch (ExecutionException e) {
+      if (!(e.getCause() instanceof CairnException refused && PageCalls.needsStream(refused))) {
+        throw fail(e);
+      }
+      ofPage = null;
+    }
+    askedPage = null;
   }
 
   @Override
@@ -208,6 +290,9 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
 
   private void open() throws InterruptedException {
     client.callbacks().requireMayBlock();
+    if (cleanup == null) {
+      cleanup = CLEANER.register(this, current::closeAll);
+    }
     retries.beginWaiting();
     if (client.isClosed()) {
       throw fail(Failures.closedMeanwhile(), null);
@@ -293,16 +378,8 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
 
   /** Returns the shard that has the next keys. */
   private int nextShard(ShardMap map) {
-    byte[] after = after().toByteArray();
-    if (options.reverse()) {
-      byte[] end = range.end();
-      boolean isBefore =
-          after.length > 0 && (end.length == 0 || Arrays.compareUnsigned(after, end) < 0);
-      return map.shardBefore(isBefore ? after : end);
-    }
-    byte[] next = after.length == 0 ? after : Arrays.copyOf(after, after.length + 1);
-    byte[] start = range.start();
-    return map.shardOf(Arrays.compareUnsigned(next, start) > 0 ? next : start);
+    byte[] from = PageCalls.from(range, after().toByteArray(), options.reverse());
+    return options.reverse() ? map.shardBefore(from) : map.shardOf(from);
   }
 
   private int lastShard(ShardMap map) {
@@ -312,10 +389,15 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   private Q request(ShardMap map) {
     ScanRequest.Builder rest = rest(range.toWire()).setAfter(after());
     if (level == ConsistencyLevel.SESSION) {
-      KeySelection.Range keys = new KeySelection.Range(Key.of(range.start()), Key.of(range.end()));
-      rest.addAllSeen(map.seen(KeySelection.of(List.of(keys))));
+      rest.addAllSeen(seen(map));
     }
     return rpc.request().apply(rest.build());
+  }
+
+  /** Returns how far the client has seen the keys that are left, for a SESSION read. */
+  private List<Seen> seen(ShardMap map) {
+    KeySelection.Range keys = new KeySelection.Range(Key.of(range.start()), Key.of(range.end()));
+    return map.seen(KeySelection.of(List.of(keys)));
   }
 
   /** Begins the request for the items that are still wanted of these keys. */
@@ -350,12 +432,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     } catch (InterruptedException e) {
       throw interrupted(e);
     } catch (ExecutionException e) {
-      close();
-      if (e.getCause() instanceof CairnException cairn) {
-        failed = cairn;
-        throw cairn;
-      }
-      throw new IllegalStateException(e);
+      throw fail(e);
     }
   }
 
@@ -422,15 +499,7 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
       // Note the log position at which the shard is read: in the client's session, so that later
       // SESSION reads are no older, and for read().
       Seen part = rpc.read().apply(message);
-      map()
-          .saw(
-              header,
-              List.of(
-                  part.toBuilder()
-                      .setShard(header.getShard())
-                      .setEpoch(header.getEpoch())
-                      .setOffset(header.getOffset())
-                      .build()));
+      map().saw(header, List.of(Rpc.servedAt(header, part)));
       read.add(Positions.span(part));
       onHeader.accept(message);
     }
@@ -500,6 +569,14 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
         e);
   }
 
+  private RuntimeException fail(ExecutionException ofCall) {
+    close();
+    RuntimeException thrown = CairnClient.thrownBy(ofCall);
+    thrown.fillInStackTrace(); // shows the caller's stack instead of the event loop's
+    failed = thrown;
+    return thrown;
+  }
+
   private CairnException fail(FailureStatus failure, @Nullable Throwable cause) {
     close();
     CairnException exception = CairnException.of(failure, cause);
@@ -511,6 +588,11 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   public void close() {
     finished = true;
     next = null;
-    cleanup.clean();
+    if (askedPage != null) {
+      askedPage.cancel(true);
+    }
+    if (cleanup != null) {
+      cleanup.clean();
+    }
   }
 }

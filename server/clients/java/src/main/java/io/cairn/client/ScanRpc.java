@@ -2,6 +2,7 @@ package io.cairn.client;
 
 import com.google.protobuf.ByteString;
 import io.cairn.v1.Consistency;
+import io.cairn.v1.Entry;
 import io.cairn.v1.KeysRequest;
 import io.cairn.v1.KeysResponse;
 import io.cairn.v1.KvGrpc;
@@ -29,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param rest returns the part of the range that this node does not have, which must be requested
  *     from another node; null for none
  * @param key returns the key of an item
+ * @param ofPageOrNull turns an entry of a page into an item; null if only a stream will do
  */
 record ScanRpc<Q, A, T>(
     MethodDescriptor<Q, A> method,
@@ -37,7 +39,8 @@ record ScanRpc<Q, A, T>(
     Function<A, Seen> read,
     Function<A, List<T>> items,
     Function<A, @Nullable KeyRange> rest,
-    Function<T, byte[]> key) {
+    Function<T, byte[]> key,
+    @Nullable Function<Entry, T> ofPageOrNull) {
 
   boolean keysOnly() {
     return method.equals(KvGrpc.getKeysMethod());
@@ -45,7 +48,7 @@ record ScanRpc<Q, A, T>(
 
   /** Returns the same method, with another way to turn a chunk into items. */
   <U> ScanRpc<Q, A, U> withItems(Function<A, List<U>> newItems, Function<U, byte[]> newKey) {
-    return new ScanRpc<>(method, request, header, read, newItems, rest, newKey);
+    return new ScanRpc<>(method, request, header, read, newItems, rest, newKey, null);
   }
 
   /**
@@ -63,7 +66,7 @@ record ScanRpc<Q, A, T>(
                     .setMaxStalenessMillis(maxStalenessMillis)
                     .build()
                 : rest;
-    return new ScanRpc<>(method, request.compose(own), header, read, items, rest, key);
+    return new ScanRpc<>(method, request.compose(own), header, read, items, rest, key, null);
   }
 
   static final ScanRpc<ScanRequest, ScanResponse, KeyValue> SCAN =
@@ -74,7 +77,8 @@ record ScanRpc<Q, A, T>(
           ScanResponse::getRead,
           chunk -> chunk.getEntriesList().stream().map(Results::fromWire).toList(),
           chunk -> chunk.hasRest() ? KeyRange.fromWire(chunk.getRest()) : null,
-          KeyValue::key);
+          KeyValue::key,
+          Results::fromWire);
 
   /**
    * Like {@link #SCAN}, but each item is the protobuf entry with its time of expiry, for the
@@ -102,5 +106,6 @@ record ScanRpc<Q, A, T>(
           KeysResponse::getRead,
           chunk -> chunk.getKeysList().stream().map(ByteString::toByteArray).toList(),
           chunk -> chunk.hasRest() ? KeyRange.fromWire(chunk.getRest()) : null,
-          Function.identity());
+          Function.identity(),
+          entry -> entry.getKey().toByteArray());
 }

@@ -47,6 +47,8 @@ final class FakePipeline implements StreamObserver<PipelineRequest> {
               operation.getMultiGet(), new Caller<>(id, PipelineAnswer.Builder::setMultiGet));
       case EXISTS ->
           node.exists(operation.getExists(), new Caller<>(id, PipelineAnswer.Builder::setExists));
+      case PAGE ->
+          node.page(operation.getPage(), new Caller<>(id, PipelineAnswer.Builder::setPage));
       case PUT -> node.put(operation.getPut(), new Caller<>(id, PipelineAnswer.Builder::setPut));
       case DELETE ->
           node.delete(operation.getDelete(), new Caller<>(id, PipelineAnswer.Builder::setDelete));

@@ -36,6 +36,7 @@ final class AccessRules {
     keys(KvGrpc.getMultiGetMethod(), KeyPermissions::multiGet);
     keys(KvGrpc.getScanMethod(), (user, request) -> read(user, request.getRange()));
     keys(KvGrpc.getKeysMethod(), (user, request) -> read(user, request.getRange()));
+    keys(KvGrpc.getPageMethod(), (user, request) -> read(user, request.getRange()));
     keys(MomentsGrpc.getOpenMethod(), (user, request) -> read(user, request.getRange()));
     keys(KvGrpc.getPutMethod(), (user, request) -> write(user, request.getKey()));
     keys(KvGrpc.getDeleteMethod(), (user, request) -> write(user, request.getKey()));

@@ -181,6 +181,7 @@ final class CallLog {
       case GET -> operation.getGet();
       case MULTI_GET -> operation.getMultiGet();
       case EXISTS -> operation.getExists();
+      case PAGE -> operation.getPage();
       case PUT -> operation.getPut();
       case DELETE -> operation.getDelete();
       case CLEAR -> operation.getClear();

@@ -108,6 +108,7 @@ final class KeyPermissions {
       case GET -> read(user, operation.getGet().getKey());
       case MULTI_GET -> multiGet(user, operation.getMultiGet());
       case EXISTS -> read(user, operation.getExists().getKey());
+      case PAGE -> read(user, operation.getPage().getRange());
       case PUT -> write(user, operation.getPut().getKey());
       case DELETE -> write(user, operation.getDelete().getKey());
       case CLEAR -> write(user, operation.getClear().getRange());

@@ -15,6 +15,8 @@ import io.cairn.v1.KeysResponse;
 import io.cairn.v1.MultiGetRequest;
 import io.cairn.v1.MultiGetResponse;
 import io.cairn.v1.OptionalValue;
+import io.cairn.v1.PageRequest;
+import io.cairn.v1.PageResponse;
 import io.cairn.v1.PipelineAnswer;
 import io.cairn.v1.PutRequest;
 import io.cairn.v1.SampledCall;
@@ -82,12 +84,7 @@ public final class Sampler {
 
     private void count(CallOrigin origin, Object request, @Nullable Object response) {
       switch (response) {
-        case ScanResponse chunk -> {
-          for (Entry entry : chunk.getEntriesList()) {
-            long bytes = (long) entry.getKey().size() + entry.getValue().getData().size();
-            reads.offer(origin, entry.getKey(), 0, bytes);
-          }
-        }
+        case ScanResponse chunk -> countEntries(origin, chunk.getEntriesList());
         case KeysResponse chunk ->
             chunk.getKeysList().forEach(key -> reads.offer(origin, key, 0, key.size()));
         case null, default -> countRequest(origin, request, response);
@@ -120,7 +117,20 @@ public final class Sampler {
         }
         case ScanRequest scan -> reads.offer(origin, start(scan.getRange()), 1, 0);
         case KeysRequest keys -> reads.offer(origin, start(keys.getRange()), 1, 0);
+        case PageRequest page -> {
+          Object answer = response instanceof PipelineAnswer piped ? piped.getPage() : response;
+          reads.offer(origin, start(page.getRange()), 1, 0);
+          countEntries(
+              origin, answer instanceof PageResponse got ? got.getEntriesList() : List.of());
+        }
         default -> {}
+      }
+    }
+
+    private void countEntries(CallOrigin origin, List<Entry> entries) {
+      for (Entry entry : entries) {
+        long bytes = (long) entry.getKey().size() + entry.getValue().getData().size();
+        reads.offer(origin, entry.getKey(), 0, bytes);
       }
     }
 

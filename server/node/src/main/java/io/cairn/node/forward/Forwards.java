@@ -2,6 +2,7 @@ package io.cairn.node.forward;
 
 import com.google.protobuf.ByteString;
 import io.cairn.api.FeedCursors;
+import io.cairn.client.Relay;
 import io.cairn.node.request.Answers;
 import io.cairn.node.request.CallDefinition;
 import io.cairn.node.request.Caller;
@@ -18,6 +19,8 @@ import io.cairn.v1.ClearResponse;
 import io.cairn.v1.Consistency;
 import io.cairn.v1.MultiGetRequest;
 import io.cairn.v1.MultiGetResponse;
+import io.cairn.v1.PageRequest;
+import io.cairn.v1.PageResponse;
 import io.cairn.v1.WriteId;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -99,6 +102,22 @@ public record Forwards(Forwarder forwarder, Routing routing, boolean pipelined) 
       }
     });
     return joined;
+  }
+
+  public PipelinedCall<PageRequest, PageResponse> page(
+      PipelinedCall<PageRequest, PageResponse> own) {
+    return add(own, new ForwardingRule<>(this::servesFirstShardOf, Relay::page, null));
+  }
+
+  private boolean servesFirstShardOf(PageRequest request) {
+    ScanRange range =
+        Shards.rangeOf(FeedCursors.range(request.getRange()))
+            .after(request.getAfter().toByteArray(), request.getReverse());
+    return forwarder.isAlone()
+        || range.isEmpty()
+        || serves(
+            forwarder.callContext().shards().table().firstPart(range).shard(),
+            request.getConsistency());
   }
 
   public PipelinedCall<ClearRequest, ClearResponse> clear(

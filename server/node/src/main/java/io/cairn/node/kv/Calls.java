@@ -13,6 +13,7 @@ import io.cairn.node.kv.commit.Commits;
 import io.cairn.node.kv.read.DiskReads;
 import io.cairn.node.kv.read.ForwardedScans;
 import io.cairn.node.kv.read.MultiGetCall;
+import io.cairn.node.kv.read.PageCall;
 import io.cairn.node.kv.read.ReadCall;
 import io.cairn.node.kv.read.ReadPool;
 import io.cairn.node.kv.read.ScanSink;
@@ -40,6 +41,8 @@ import io.cairn.v1.IncrementResponse;
 import io.cairn.v1.KvGrpc;
 import io.cairn.v1.MultiGetRequest;
 import io.cairn.v1.MultiGetResponse;
+import io.cairn.v1.PageRequest;
+import io.cairn.v1.PageResponse;
 import io.cairn.v1.PipelineAnswer;
 import io.cairn.v1.PipelineOperation;
 import io.cairn.v1.PutRequest;
@@ -68,6 +71,7 @@ final class Calls implements PipelinePath.Table {
   final PipelinedCall<GetRequest, GetResponse> get;
   final PipelinedCall<MultiGetRequest, MultiGetResponse> multiGet;
   final PipelinedCall<ExistsRequest, ExistsResponse> exists;
+  final PipelinedCall<PageRequest, PageResponse> page;
   final PipelinedCall<PutRequest, PutResponse> put;
   final PipelinedCall<DeleteRequest, DeleteResponse> delete;
   final PipelinedCall<IncrementRequest, IncrementResponse> increment;
@@ -133,6 +137,22 @@ final class Calls implements PipelinePath.Table {
                     new ReadCall.Exists(callContext, diskReads, request, bytes, caller).begin()),
             PipelineOperation::getExists,
             PipelineAnswer.Builder::setExists);
+    page =
+        new PipelinedCall<>(
+            new CallDefinition<>(
+                metrics.call(NodeMetrics.Call.SCAN),
+                Access.READ,
+                checks::page,
+                request ->
+                    Admission.CALL_BYTES
+                        + (long) request.getSerializedSize()
+                        + items(request.getSeenCount()),
+                (request, bytes, caller) ->
+                    new PageCall(
+                            callContext, pool, request, bytes, caller, limits.maxMessageBytes())
+                        .begin()),
+            PipelineOperation::getPage,
+            PipelineAnswer.Builder::setPage);
     put =
         new PipelinedCall<>(
             new CallDefinition<>(
@@ -243,6 +263,7 @@ final class Calls implements PipelinePath.Table {
     multiGet = via.multiGet(own.multiGet, limits.maxMessageBytes());
     exists =
         via.read(own.exists, Relay::exists, ExistsRequest::getKey, ExistsRequest::getConsistency);
+    page = via.page(own.page);
     put =
         via.write(
             own.put,
@@ -297,6 +318,7 @@ final class Calls implements PipelinePath.Table {
         KvGrpc.getGetMethod(), get,
         KvGrpc.getMultiGetMethod(), multiGet,
         KvGrpc.getExistsMethod(), exists,
+        KvGrpc.getPageMethod(), page,
         KvGrpc.getPutMethod(), put,
         KvGrpc.getDeleteMethod(), delete,
         KvGrpc.getIncrementMethod(), increment,
@@ -311,6 +333,7 @@ final class Calls implements PipelinePath.Table {
       case GET -> get;
       case MULTI_GET -> multiGet;
       case EXISTS -> exists;
+      case PAGE -> page;
       case PUT -> put;
       case DELETE -> delete;
       case CLEAR -> clear;

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.api.PageLimits;
 import io.cairn.api.Positions;
 import io.cairn.api.TxnKeys;
 import io.cairn.node.config.NodeConfig;
@@ -23,6 +24,7 @@ import io.cairn.v1.KeyRange;
 import io.cairn.v1.LastCut;
 import io.cairn.v1.MultiGetRequest;
 import io.cairn.v1.OpenMomentRequest;
+import io.cairn.v1.PageRequest;
 import io.cairn.v1.PutRequest;
 import io.cairn.v1.Seen;
 import io.cairn.v1.SetExpiryRequest;
@@ -127,6 +129,11 @@ public record RequestValidator(NodeConfig.Limits limits) {
         key(request.getKey()),
         request.hasWriteId() ? writeId(request.getWriteId()) : null,
         ttl(request.getTtlMillis()),
+        request.hasMin() && request.hasMax() && request.getMin() > request.getMax()
+            ? FailureStatus.ofRead(
+                Failure.INVALID_CONDITION,
+                "The increment's min is greater than its max: swap them.")
+            : null,
         unknownFields(request));
   }
 
@@ -344,6 +351,18 @@ public record RequestValidator(NodeConfig.Limits limits) {
         bound("The key to continue after", query.after()),
         scanLevel(query),
         shardList(query.namesShards()));
+  }
+
+  public @Nullable FailureStatus page(PageRequest request) {
+    return first(
+        range(request.getRange()),
+        bound("The key to continue after", request.getAfter()),
+        readLevel(request.getConsistency(), request.getMaxStalenessMillis()),
+        request.getLimit() >= 1 && request.getLimit() <= PageLimits.ENTRIES
+            ? null
+            : FailureStatus.ofRead(
+                Failure.TOO_MANY_KEYS,
+                "A page needs a limit from 1 to " + PageLimits.ENTRIES + ": for more, use Scan."));
   }
 
   private @Nullable FailureStatus scanLevel(ScanQuery query) {

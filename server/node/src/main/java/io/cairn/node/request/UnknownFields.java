@@ -53,7 +53,10 @@ final class UnknownFields {
     PipelineRequest.Builder kept = PipelineRequest.newBuilder();
     for (PipelineOperation operation : batch.getOperationsList()) {
       kept.addOperations(
-          operation.hasGet() || operation.hasExists() || operation.hasMultiGet()
+          operation.hasGet()
+                  || operation.hasExists()
+                  || operation.hasMultiGet()
+                  || operation.hasPage()
               ? DiscardUnknownFieldsParser.wrap(PipelineOperation.parser())
                   .parseFrom(operation.toByteString())
               : operation.toBuilder()

@@ -15,6 +15,7 @@ import io.cairn.node.trace.Breakdown.Part;
 import io.cairn.v1.ClearRequest;
 import io.cairn.v1.KeyRange;
 import io.cairn.v1.MultiGetRequest;
+import io.cairn.v1.PageRequest;
 import io.cairn.v1.TxnRequest;
 import io.grpc.Status;
 import io.micrometer.core.instrument.Counter;
@@ -149,14 +150,16 @@ public final class SlowCalls {
     return switch (request) {
       case TxnRequest txn -> TxnKeys.deciding(txn);
       case MultiGetRequest many -> many.getKeysCount() == 0 ? ByteString.EMPTY : many.getKeys(0);
-      case ClearRequest clear -> {
-        KeyRange range = clear.getRange();
-        yield range.getPrefix().isEmpty() ? range.getStart() : range.getPrefix();
-      }
+      case ClearRequest clear -> start(clear.getRange());
+      case PageRequest page -> start(page.getRange());
       default -> {
         FieldDescriptor field = request.getDescriptorForType().findFieldByName("key");
         yield field == null ? null : (ByteString) request.getField(field);
       }
     };
+  }
+
+  private static ByteString start(KeyRange range) {
+    return range.getPrefix().isEmpty() ? range.getStart() : range.getPrefix();
   }
 }

@@ -8,6 +8,7 @@ import io.cairn.v1.GetRequest;
 import io.cairn.v1.KeysRequest;
 import io.cairn.v1.KvGrpc;
 import io.cairn.v1.MultiGetRequest;
+import io.cairn.v1.PageRequest;
 import io.cairn.v1.PipelineRequest;
 import io.cairn.v1.ScanRequest;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
@@ -111,6 +112,7 @@ final class PlainConnections implements ServerInterceptor {
           .anyMatch(it ->
               isReplicaRead(it.getGet())
                   || isReplicaRead(it.getMultiGet())
+                  || isReplicaRead(it.getPage())
                   || isReplicaRead(it.getExists()));
     }
     Consistency level =
@@ -118,6 +120,7 @@ final class PlainConnections implements ServerInterceptor {
           case GetRequest get -> get.getConsistency();
           case MultiGetRequest multiGet -> multiGet.getConsistency();
           case ExistsRequest exists -> exists.getConsistency();
+          case PageRequest page -> page.getConsistency();
           case ScanRequest scan -> scan.getConsistency();
           case KeysRequest keys -> keys.getConsistency();
           default -> Consistency.CONSISTENCY_STRONG;

@@ -35,6 +35,8 @@ import io.cairn.v1.KeysRequest;
 import io.cairn.v1.KvGrpc;
 import io.cairn.v1.MultiGetRequest;
 import io.cairn.v1.MultiGetResponse;
+import io.cairn.v1.PageRequest;
+import io.cairn.v1.PageResponse;
 import io.cairn.v1.PipelineAnswer;
 import io.cairn.v1.PipelineOperation;
 import io.cairn.v1.PipelineRequest;
@@ -153,6 +155,7 @@ class ForwardingTest {
       for (String key : KEYS) {
         long version = kv.put(put(key, "1").build()).getVersion();
         assertThat(kv.increment(increment(key)).getValue()).isEqualTo(2);
+        assertThat(kv.increment(increment(key).toBuilder().setMax(2).build()).getNotMet()).isTrue();
         SetExpiryRequest permanent = SetExpiryRequest.newBuilder().setKey(bytes(key)).build();
         assertThat(kv.setExpiry(permanent).getVersion()).isGreaterThan(version);
         PutResponse stale =
@@ -185,6 +188,17 @@ class ForwardingTest {
       kv.keys(KeysRequest.newBuilder().setReverse(true).setAfter(bytes("z")).setLimit(2).build())
           .forEachRemaining(chunk -> some.addAll(chunk.getKeysList()));
       assertThat(some).containsExactly(bytes("p"), bytes("h"));
+      for (boolean reverse : List.of(false, true)) {
+        PageRequest.Builder page = PageRequest.newBuilder().setLimit(9).setReverse(reverse);
+        List<String> paged = new ArrayList<>();
+        for (boolean hasRest = true; hasRest; ) {
+          PageResponse answer = kv.page(page.build());
+          answer.getEntriesList().forEach(entry -> paged.add(entry.getKey().toStringUtf8()));
+          page.setRange(answer.getRest());
+          hasRest = answer.hasRest();
+        }
+        assertThat(paged).isEqualTo(reverse ? KEYS.reversed() : KEYS);
+      }
 
       assertThat(
               kv.clear(ClearRequest.newBuilder().setRange(range("b", "y")).build()).getSeenCount())

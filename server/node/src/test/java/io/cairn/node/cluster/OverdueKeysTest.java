@@ -65,6 +65,7 @@ class OverdueKeysTest {
             assertThat(has(leader, key(name, i))).isEqualTo(stays);
           }
           assertThat(count(client, under(name).at(level).limit(3))).isEqualTo(3);
+          assertThat(has(leader, key(name, 150))).isEqualTo(stays);
           assertThat(count(client, under(name).at(level).reversed())).isEqualTo(KEYS / 100);
           assertThat(has(leader, key(name, KEYS - 1))).isEqualTo(stays);
         }

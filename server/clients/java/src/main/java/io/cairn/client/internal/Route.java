@@ -43,6 +43,9 @@ public final class Route {
 
   private final boolean toLeader;
 
+  /** True if the call's key is the end of a range, and the call needs the keys before it. */
+  private boolean isBeforeKey;
+
   /** The node for the next attempt only, after a redirect; null to follow the shard map. */
   private @Nullable Node hintedLeader;
 
@@ -114,6 +117,17 @@ public final class Route {
     return new Route(client, List.of(key), toLeader);
   }
 
+  /**
+   * A route to a node that has the last keys of a range.
+   *
+   * @param end exclusive; empty for no upper bound
+   */
+  public static Route toShardBefore(CallState client, byte[] end, boolean toLeader) {
+    Route route = toShardOf(client, end, toLeader);
+    route.isBeforeKey = true;
+    return route;
+  }
+
   /** A route to a node that has the shards of all these keys, according to the shard map. */
   public static Route toShardsOf(CallState client, List<byte[]> keys, boolean toLeader) {
     return new Route(client, keys, toLeader);
@@ -133,7 +147,7 @@ public final class Route {
   }
 
   int shardIn(ShardMap map) {
-    return map.shardOf(keys.getFirst());
+    return isBeforeKey ? map.shardBefore(keys.getFirst()) : map.shardOf(keys.getFirst());
   }
 
   /** Returns the key under which the session keeps the offsets of this call's shard. */

@@ -20,6 +20,8 @@ import io.cairn.v1.IncrementResponse;
 import io.cairn.v1.KvGrpc;
 import io.cairn.v1.MultiGetRequest;
 import io.cairn.v1.MultiGetResponse;
+import io.cairn.v1.PageRequest;
+import io.cairn.v1.PageResponse;
 import io.cairn.v1.PipelineAnswer;
 import io.cairn.v1.PipelineOperation;
 import io.cairn.v1.PutRequest;
@@ -93,6 +95,15 @@ public record Rpc<Q, A, R extends @Nullable Object>(
           new Piped<>(
               PipelineOperation.Builder::setExists,
               answer -> answer.hasExists() ? answer.getExists() : null));
+
+  public static final Rpc<PageRequest, PageResponse, PageResponse> PAGE =
+      of(
+          KvGrpc.getPageMethod(),
+          RetryRule.READ,
+          PageResponse::getHeader,
+          new Piped<>(
+              PipelineOperation.Builder::setPage,
+              answer -> answer.hasPage() ? answer.getPage() : null));
 
   public static final Rpc<PutRequest, PutResponse, PutResponse> PUT =
       of(
@@ -179,6 +190,15 @@ public record Rpc<Q, A, R extends @Nullable Object>(
     return new Rpc<>(method, retryRule, header, other, pipedOrNull, name);
   }
 
+  /** Returns the keys that a scan reads from a shard, with the position of that shard's header. */
+  public static Seen servedAt(ResponseHeader header, Seen read) {
+    return read.toBuilder()
+        .setShard(header.getShard())
+        .setEpoch(header.getEpoch())
+        .setOffset(header.getOffset())
+        .build();
+  }
+
   /**
    * Returns the log positions at which an answer has seen its keys; null for the kinds of answer
    * that report their position only in the header.
@@ -189,6 +209,9 @@ public record Rpc<Q, A, R extends @Nullable Object>(
     }
     if (answer instanceof MultiGetResponse values) {
       return values.getSeenList();
+    }
+    if (answer instanceof PageResponse page) {
+      return page.hasRead() ? List.of(servedAt(page.getHeader(), page.getRead())) : List.of();
     }
     return answer instanceof ClearResponse cleared ? cleared.getSeenList() : null;
   }

@@ -8,7 +8,6 @@ import io.cairn.replication.core.record.KeySelection;
 import io.cairn.storage.ScanRange;
 import io.cairn.v1.KeyRange;
 import io.cairn.v1.OpenMomentRequest;
-import java.util.Arrays;
 import java.util.List;
 
 /** Converts the key ranges of validated requests to ranges of the store. */
@@ -22,17 +21,8 @@ public final class Ranges {
 
   /** Returns the part of a range after a key; in reverse, the part before it. */
   static ScanRange of(KeyRange range, boolean reverse, ByteString after, boolean keysOnly) {
-    ScanRange whole = of(range);
-    byte[] start = whole.start();
-    byte[] end = whole.end();
-    if (!after.isEmpty() && reverse) {
-      byte[] before = after.toByteArray();
-      end = end.length == 0 || Arrays.compareUnsigned(before, end) < 0 ? before : end;
-    } else if (!after.isEmpty()) {
-      byte[] next = Arrays.copyOf(after.toByteArray(), after.size() + 1);
-      start = Arrays.compareUnsigned(next, start) > 0 ? next : start;
-    }
-    return new ScanRange(start, end, reverse, keysOnly);
+    ScanRange rest = of(range).after(after.toByteArray(), reverse);
+    return keysOnly ? rest.withKeysOnly() : rest;
   }
 
   static ScanRange of(OpenMomentRequest scan) {

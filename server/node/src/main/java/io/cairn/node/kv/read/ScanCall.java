@@ -12,11 +12,8 @@ import io.cairn.node.shard.ReplyLane;
 import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.ShardTable;
 import io.cairn.replication.core.record.Key;
-import io.cairn.replication.core.replica.Consistency;
-import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.WriteResult;
 import io.cairn.storage.ScanRange;
-import io.cairn.storage.StoreCursor;
 import io.cairn.storage.StoreException;
 import io.cairn.v1.Seen;
 import java.util.List;
@@ -42,16 +39,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class ScanCall {
 
-  /** The data of a shard that a scan sees. */
-  enum View {
-    /** Everything that was in the leader's log when the scan reached the shard. */
-    NEWEST,
-    /** The store and the pending tail, which may not be committed. */
-    PENDING_TOO,
-    /** Only the store. */
-    STORED
-  }
-
   /**
    * The entries that a scan returns.
    *
@@ -60,7 +47,7 @@ final class ScanCall {
    * @param partial true if the client asks other nodes for shards that this one cannot read
    */
   record Selection(
-      ScanRange range, long limit, Function<ShardTable.Part, View> view, boolean partial) {}
+      ScanRange range, long limit, Function<ShardTable.Part, ScanView> view, boolean partial) {}
 
   /** The number of messages after which another scan gets the thread. */
   private static final int MESSAGES_PER_TURN = 16;
@@ -112,7 +99,7 @@ final class ScanCall {
   /** The current shard, with its part of the range. */
   private ShardTable.@Nullable Part part;
 
-  private View view = View.NEWEST;
+  private ScanView view = ScanView.NEWEST;
   private long enteredNanos;
 
   /** Set only for a snapshot read. */
@@ -205,11 +192,8 @@ final class ScanCall {
     return null;
   }
 
-  private @Nullable FailureStatus problemOrNull(Shard shard, View wanted) {
-    WriteResult.Refusal reason =
-        shard
-            .status()
-            .readRefusalOrNull(wanted == View.NEWEST ? Consistency.STRONG : Consistency.EVENTUAL);
+  private @Nullable FailureStatus problemOrNull(Shard shard, ScanView wanted) {
+    WriteResult.Refusal reason = wanted.refusalOrNull(shard);
     return reason == null ? null : answers.of(reason, shard);
   }
 
@@ -228,7 +212,7 @@ final class ScanCall {
         sink.isSnapshotRead() && ShardTable.restOrNull(left, next) != null
             ? SPANS_SEVERAL_SHARDS
             : problemOrNull(next.shard(), view);
-    mayRead = unreadable != null || view != View.NEWEST;
+    mayRead = unreadable != null || view != ScanView.NEWEST;
     if (!mayRead) {
       awaitApplied(next.shard(), next.range());
     }
@@ -291,7 +275,7 @@ final class ScanCall {
     }
   }
 
-  private static boolean isRevoked(RuntimeException failed) {
+  static boolean isRevoked(RuntimeException failed) {
     return failed instanceof StoreException store
         && store.category() == StoreException.Category.BUSY;
   }
@@ -383,21 +367,11 @@ final class ScanCall {
       return false;
     }
     Shard shard = next.shard();
-    ReplicaStatus.Due overdue = shard.status().overdue();
-    TailCopy tail = null;
-    if (view == View.PENDING_TOO) {
-      tail = TailCopy.takeOrNull(shard, next.range(), share);
-      if (tail == null) {
-        refuse(answers.notAdmitted(Failure.OVERLOADED));
-        return false;
-      }
+    ShardCursor opened = view.openOrNull(next, enteredNanos, share);
+    if (opened == null) {
+      refuse(answers.notAdmitted(Failure.OVERLOADED));
+      return false;
     }
-    shard.countReads(1, next.range().start());
-    StoreCursor stored = shard.store().scan(next.range());
-    if (view == View.NEWEST) {
-      overdue = OverdueKeys.forSnapshot(shard, enteredNanos, stored.appliedOffset());
-    }
-    ShardCursor opened = new ShardCursor(next.range().reverse(), stored, shard, overdue, tail);
     if (!table.get().has(next)) { // it was divided before or while the snapshot was made
       opened.close();
       enterShard();
@@ -444,7 +418,7 @@ final class ScanCall {
    * go on at once, as an EVENTUAL one does, which only leaves those keys out.
    */
   private boolean deleteOverdue(ShardCursor entries) {
-    if (view == View.PENDING_TOO) {
+    if (view == ScanView.PENDING_TOO) {
       withheld.releaseTo(sink);
       return true;
     }

@@ -7,8 +7,6 @@ import io.cairn.node.forward.Forwarder;
 import io.cairn.node.metrics.NodeMetrics;
 import io.cairn.node.request.CallContext;
 import io.cairn.node.request.ScanQuery;
-import io.cairn.node.shard.ShardTable;
-import io.cairn.v1.Consistency;
 import java.util.concurrent.Executor;
 
 /**
@@ -38,23 +36,6 @@ public final class Scans {
     metrics.gauge("cairn.scans.open", "", "Scans that are open", openScans::count);
   }
 
-  /** Decides what a scan must see of a shard that it is about to read. */
-  private ScanCall.View view(ShardTable.Part part, ScanQuery query) {
-    if (query.consistency() == Consistency.CONSISTENCY_SESSION) {
-      SessionBounds bounds =
-          new SessionBounds(
-              callContext.shards().table().metadata(),
-              part.shard(),
-              Ranges.keys(part.range()),
-              query.seen(),
-              query.maxStalenessMillis());
-      return bounds.areInStore() ? ScanCall.View.STORED : ScanCall.View.NEWEST;
-    }
-    return query.consistency() == Consistency.CONSISTENCY_EVENTUAL
-        ? ScanCall.View.PENDING_TOO
-        : ScanCall.View.NEWEST;
-  }
-
   /**
    * @param bytes the memory reserved for two of the scan's messages in the node's budget. The
    *     copies that a scan makes when it opens are charged in addition.
@@ -73,7 +54,13 @@ public final class Scans {
         new ScanCall.Selection(
             Ranges.of(query.range(), query.reverse(), query.after(), sink.keysOnly()),
             query.maxEntries(),
-            part -> view(part, query),
+            part ->
+                ScanView.of(
+                    callContext.shards().table(),
+                    part,
+                    query.consistency(),
+                    query.seen(),
+                    query.maxStalenessMillis()),
             query.partial());
     ScanCall call =
         new ScanCall(

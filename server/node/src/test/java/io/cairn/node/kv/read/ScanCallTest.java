@@ -41,7 +41,7 @@ class ScanCallTest {
               new ScanCall.Selection(
                   new ScanRange(new byte[] {1}, new byte[] {1}, false, true),
                   Long.MAX_VALUE,
-                  shard -> ScanCall.View.STORED,
+                  shard -> ScanView.STORED,
                   true),
               new ReplyLane(Runnable::run),
               new ScanSink.Keys(client, metrics.call(NodeMetrics.Call.KEYS), 1024),
