@@ -58,15 +58,22 @@ public record Command(
    *
    * @param version only for {@link Is#VERSION}
    * @param value only for {@link Is#VALUE}
+   * @param bounds only for {@link Is#SUM_WITHIN}
    */
-  public record Check(Is is, Key key, long version, Key value) {
+  public record Check(Is is, Key key, long version, Key value, StoredNumber.Bounds bounds) {
+
+    private Check(Is is, Key key, long version, Key value) {
+      this(is, key, version, value, StoredNumber.Bounds.NONE);
+    }
 
     /** The kinds of conditions. */
     public enum Is {
       ABSENT,
       PRESENT,
       VERSION,
-      VALUE
+      VALUE,
+      /** The bounds of an increment. Never in a command that spans several shards. */
+      SUM_WITHIN
     }
 
     public static Check absent(Key key) {
@@ -85,12 +92,17 @@ public record Command(
       return new Check(Is.VALUE, key, 0, value);
     }
 
+    public static Check sumWithin(Key key, StoredNumber.Bounds bounds) {
+      return new Check(Is.SUM_WITHIN, key, 0, Key.EMPTY, bounds);
+    }
+
     boolean holds(@Nullable Entry newest) {
       return switch (is) {
         case ABSENT -> newest == null;
         case PRESENT -> newest != null;
         case VERSION -> newest != null && newest.offset() == version;
         case VALUE -> newest != null && newest.value().equals(value);
+        case SUM_WITHIN -> !bounds.areBrokenBy(newest == null ? null : newest.value());
       };
     }
   }
@@ -247,7 +259,8 @@ public record Command(
    */
   boolean needsValue(int index) {
     if (index < checks.size()) {
-      return checks.get(index).is == Check.Is.VALUE || keepsValue();
+      Check.Is is = checks.get(index).is;
+      return is == Check.Is.VALUE || is == Check.Is.SUM_WITHIN || keepsValue();
     }
     int write = index - checks.size() - gets.size();
     return write < 0

@@ -183,7 +183,7 @@ public final class CommandParts {
         && whole.checks().isEmpty()
         && whole.scanned().isEmpty()
         && whole.fence() == null) {
-      return problem != null ? problem : Evaluation.noSum("A value to increment");
+      return problem != null ? problem : Problem.noSum("A value to increment");
     }
     seen.addAll(earlier.seen());
     written.forEach(part -> part.seen().ifPresent(seen::add));

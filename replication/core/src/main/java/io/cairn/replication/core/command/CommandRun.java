@@ -451,7 +451,7 @@ public final class CommandRun {
         boolean onlyAdds =
             command.checks().isEmpty() && command.scanned().isEmpty() && command.hasIncrements();
         return onlyAdds && phase instanceof CommandPhase.Whole
-            ? Evaluation.noSum("The value to increment")
+            ? Problem.noSum("The value to increment")
             : new Answer(false, 0, true, List.of(), List.of(), List.of(), List.of(seen));
       }
       Problem problem = evaluated.problem();

@@ -98,7 +98,7 @@ record Evaluation(int failedCheck, @Nullable Problem problem, List<byte[]> write
         byte[] put =
             putOrNull(write, isCleared(command, write.key()) ? null : found, planned.get(i));
         if (put == null) {
-          return new Evaluation(0, noSum("The value of " + write.key()), List.of());
+          return new Evaluation(0, Problem.noSum("The value of " + write.key()), List.of());
         }
         writes.set(i, put);
       }
@@ -159,12 +159,6 @@ record Evaluation(int failedCheck, @Nullable Problem problem, List<byte[]> write
         before == null ? Operation.expiresAfter(write.ttlMillis()) : before.expiryMillis(),
         Operation.clientId(planned),
         Operation.sequence(planned));
-  }
-
-  static Problem noSum(String subject) {
-    return new Problem(
-        Problem.Kind.NOT_A_NUMBER,
-        subject + " is not a whole number of at most 64 bits, or the sum would not be one.");
   }
 
   static Evaluation tooLarge() {

@@ -73,6 +73,12 @@ public sealed interface Reply {
     public static final Problem ID_IS_TAKEN =
         new Problem(Kind.INVALID_WRITE_ID, "The write id belongs to another write.");
 
+    public static Problem noSum(String subject) {
+      return new Problem(
+          Kind.NOT_A_NUMBER,
+          subject + " is not a whole number of at most 64 bits, or the sum would not be one.");
+    }
+
     /** True if the problem is the result of evaluating the command, as a failed check is. */
     public boolean isJudged() {
       return kind == Kind.NOT_A_NUMBER || kind == Kind.ANSWER_TOO_LARGE;

@@ -11,6 +11,22 @@ public final class StoredNumber {
 
   private StoredNumber() {}
 
+  /** The inclusive limits of the sum of a stored number and {@code delta}. */
+  public record Bounds(long delta, long min, long max) {
+    static final Bounds NONE = new Bounds(0, Long.MIN_VALUE, Long.MAX_VALUE);
+
+    /**
+     * True if the sum lies outside the limits, as one that overflows does. False for a value that
+     * is not a number, for which the increment itself fails.
+     *
+     * @param value null for a key that does not exist
+     */
+    boolean areBrokenBy(@Nullable Key value) {
+      Long sum = sumOrNull(value, delta);
+      return sum == null ? sumOrNull(value, 0) != null : sum < min || sum > max;
+    }
+  }
+
   static Key text(long number) {
     return Key.of(Long.toString(number).getBytes(StandardCharsets.US_ASCII));
   }

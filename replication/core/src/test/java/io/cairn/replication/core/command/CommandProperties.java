@@ -170,6 +170,7 @@ class CommandProperties {
               case PRESENT -> stored != null;
               case VERSION -> stored != null && stored.version == check.version();
               case VALUE -> stored != null && stored.value.equals(check.value().toEscapedText());
+              case SUM_WITHIN -> throw new AssertionError("not generated");
             };
         if (!holds || (stored == null && command.keepsValue())) {
           return i + 1;

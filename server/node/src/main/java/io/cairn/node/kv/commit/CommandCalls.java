@@ -46,6 +46,7 @@ import io.cairn.v1.Value;
 import io.cairn.v1.WriteId;
 import java.util.List;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -176,10 +177,29 @@ public final class CommandCalls {
   }
 
   public void increment(IncrementRequest request, long bytes, Caller<IncrementResponse> caller) {
-    Write write =
-        Write.increment(key(request.getKey()), request.getDelta(), request.getTtlMillis());
-    Command command = new Command(List.of(), List.of(), List.of(write));
+    Key key = key(request.getKey());
+    List<Command.Check> checks = List.of();
+    if (request.hasMin() || request.hasMax()) {
+      long min = request.hasMin() ? request.getMin() : Long.MIN_VALUE;
+      long max = request.hasMax() ? request.getMax() : Long.MAX_VALUE;
+      checks =
+          List.of(
+              Command.Check.sumWithin(key, new StoredNumber.Bounds(request.getDelta(), min, max)));
+    }
+    Write write = Write.increment(key, request.getDelta(), request.getTtlMillis());
+    Command command = new Command(checks, List.of(), List.of(write));
     new Call<>(command, bytes, caller, CommandCalls::respondToIncrement).run(request.getWriteId());
+  }
+
+  private static void respondToIncrement(Call<IncrementResponse> call, Answer answer) {
+    if (answer.done()) {
+      respondWithSum(call, answer);
+    } else if (answer.checked().isEmpty()) {
+      // An earlier attempt wrote nothing, and the number that it found is not recorded.
+      call.readKey(found -> respondOutOfBounds(call, found));
+    } else {
+      respondOutOfBounds(call, answer.checked().getFirst());
+    }
   }
 
   /**
@@ -188,8 +208,8 @@ public final class CommandCalls {
    * it, the sum is unknown. If it is not a single number, the client has used the id for a
    * different write.
    */
-  private static void respondToIncrement(Call<IncrementResponse> call, Answer answer) {
-    List<byte[]> logged = answer.written().get(0).operations(); // no check, so it was written
+  private static void respondWithSum(Call<IncrementResponse> call, Answer answer) {
+    List<byte[]> logged = answer.written().getFirst().operations();
     Long sum =
         logged.size() == 1 ? StoredNumber.sumOrNull(Operation.value(logged.getFirst()), 0) : null;
     if (logged.isEmpty()) {
@@ -197,11 +217,29 @@ public final class CommandCalls {
     } else if (sum == null) {
       call.onReply(Reply.Problem.ID_IS_TAKEN);
     } else {
+      long expiry = Operation.expiry(logged.getFirst()); // negative if it is a time to live
       call.answer(
           IncrementResponse.newBuilder()
               .setHeader(call.header())
               .setVersion(version(answer))
               .setValue(sum)
+              .setTtlMillis(expiry < 0 ? -expiry : call.clock().timeLeft(expiry, call.nowNanos()))
+              .build());
+    }
+  }
+
+  private static void respondOutOfBounds(
+      Call<IncrementResponse> call, Reply.@Nullable Value found) {
+    Long number = StoredNumber.sumOrNull(found == null ? null : found.data(), 0);
+    if (number == null) {
+      call.onReply(Reply.Problem.noSum("The value to increment"));
+    } else {
+      call.answer(
+          IncrementResponse.newBuilder()
+              .setHeader(call.header())
+              .setNotMet(true)
+              .setValue(number)
+              .setTtlMillis(found == null ? 0 : found.ttlMillis())
               .build());
     }
   }
@@ -296,6 +334,22 @@ public final class CommandCalls {
     void run(WriteId id) {
       CommandPhase whole = new CommandPhase.Whole(CommandCodec.writeId(id));
       new CommandRun(this, command, whole, limits, this::onReply).begin();
+    }
+
+    /** Reads the command's key as a STRONG get does. May be called from any thread. */
+    void readKey(Consumer<Reply.@Nullable Value> then) {
+      Command get = new Command(List.of(), List.of(command.decidingKey()), List.of());
+      Consumer<Reply> onRead =
+          reply -> {
+            if (reply instanceof Answer answer) {
+              then.accept(answer.found().getFirst());
+            } else {
+              onReply(reply);
+            }
+          };
+      CommandPhase whole =
+          new CommandPhase.Whole(CommandCodec.writeId(WriteId.getDefaultInstance()));
+      new CommandRun(this, get, whole, limits, onRead).begin();
     }
 
     /** Runs a put that has waited in {@link WaitingPuts}. May be called from any thread. */

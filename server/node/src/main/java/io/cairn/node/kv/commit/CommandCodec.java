@@ -121,6 +121,7 @@ final class CommandCodec {
               case PRESENT -> condition.setPresent(true);
               case VERSION -> condition.setVersion(check.version());
               case VALUE -> condition.setValue(bytes(check.value()));
+              case SUM_WITHIN -> throw new IllegalArgumentException("a transaction has no bounds");
             });
   }
 
