@@ -220,37 +220,49 @@ final class Batches<S> {
             .setKey(key)
             .setValue(UnsafeByteOperations.unsafeWrap(value))
             .setConsistency(options.level().toWire())
-            .setTtlMillis(entry.ttlMillis())
             .setKeepExpiry(options.keepsExpiry());
-    return call(Rpc.PUT, entry, write, id -> put.setWriteId(id).build());
+    return call(
+        Rpc.PUT, entry, write, id -> put.setTtlMillis(entry.ttlMillis()).setWriteId(id).build());
   }
 
   private Call<?, ?, ?> transaction(List<S> batch, boolean isFenced) {
-    TxnRequest.Builder txn =
-        TxnRequest.newBuilder().setRestoreLease(isFenced ? options.restoreLease() : 0);
     int longestKey = 0;
     int longestValue = 0;
     for (S slot : batch) {
       Entry entry = entryOf.apply(slot);
-      ByteString key = UnsafeByteOperations.unsafeWrap(entry.key());
       byte[] value = entry.value();
-      longestKey = Math.max(longestKey, key.size());
-      if (value == null) {
-        txn.addWrites(TxnWrite.newBuilder().setDelete(key));
-      } else {
-        longestValue = Math.max(longestValue, value.length);
-        txn.addWrites(
-            TxnWrite.newBuilder()
-                .setPut(
-                    TxnPut.newBuilder()
-                        .setKey(key)
-                        .setValue(UnsafeByteOperations.unsafeWrap(value))
-                        .setTtlMillis(entry.ttlMillis())
-                        .setKeepExpiry(options.keepsExpiry())));
-      }
+      longestKey = Math.max(longestKey, entry.key().length);
+      longestValue = Math.max(longestValue, value == null ? 0 : value.length);
     }
     Write write = new Write(client, longestKey, longestValue);
-    return call(TXN, entryOf.apply(batch.getFirst()), write, id -> txn.setWriteId(id).build());
+    return call(TXN, entryOf.apply(batch.getFirst()), write, id -> request(batch, isFenced, id));
+  }
+
+  /** Makes the request of one attempt, with the time that each entry has left now. */
+  private TxnRequest request(List<S> batch, boolean isFenced, WriteId id) {
+    TxnRequest.Builder txn =
+        TxnRequest.newBuilder()
+            .setWriteId(id)
+            .setRestoreLease(isFenced ? options.restoreLease() : 0);
+    for (S slot : batch) {
+      txn.addWrites(toWire(entryOf.apply(slot)));
+    }
+    return txn.build();
+  }
+
+  private TxnWrite.Builder toWire(Entry entry) {
+    ByteString key = UnsafeByteOperations.unsafeWrap(entry.key());
+    byte[] value = entry.value();
+    if (value == null) {
+      return TxnWrite.newBuilder().setDelete(key);
+    }
+    return TxnWrite.newBuilder()
+        .setPut(
+            TxnPut.newBuilder()
+                .setKey(key)
+                .setValue(UnsafeByteOperations.unsafeWrap(value))
+                .setTtlMillis(entry.ttlMillis())
+                .setKeepExpiry(options.keepsExpiry()));
   }
 
   private <Q, A, R> Call<Q, A, R> call(

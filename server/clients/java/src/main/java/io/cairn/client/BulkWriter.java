@@ -48,7 +48,7 @@ public final class BulkWriter<E extends BulkWriter.Entry> implements AutoCloseab
     /** Returns null to delete the key. */
     byte @Nullable [] value();
 
-    /** Returns 0 for a key that does not expire. Asked again whenever the entry is sent anew. */
+    /** Returns 0 for a key that does not expire. Asked before each attempt, on any thread. */
     long ttlMillis();
   }
 

@@ -34,6 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Two nodes and three shards, which begin at k10 and k20. */
 @Timeout(60)
@@ -259,6 +260,32 @@ class PutAllTest {
         });
     assertThatThrownBy(() -> client.putAll(slow::iterator)).isInstanceOf(ArithmeticException.class);
     assertThat(requests(node)).containsExactly("a=0", "[a1= a2=]", "a3=");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void aRetryCarriesTheTimeThatIsLeftThen(int entries) throws InterruptedException {
+    record Expiring(byte[] key, byte[] value, FakeNode node) implements BulkWriter.Entry {
+      @Override
+      public long ttlMillis() {
+        return node.requests.isEmpty() ? 9_000 : 4_000;
+      }
+    }
+    node.faults.add(FakeNode.refuse(Failure.OVERLOADED));
+    BulkWriter.Options options =
+        new BulkWriter.Options(ConsistencyLevel.STRONG, false, 0, 10, 1000, false);
+    try (BulkWriter<Expiring> writer = new BulkWriter<>(client, options, (_, _) -> {})) {
+      for (int i = 0; i < entries; i++) {
+        writer.add(new Expiring(bytes("a" + i), bytes("1"), node));
+      }
+      writer.finish();
+    }
+    assertThat(node.requests)
+        .extracting(request ->
+            request instanceof PutRequest put
+                ? put.getTtlMillis()
+                : ((TxnRequest) request).getWrites(1).getPut().getTtlMillis())
+        .containsExactly(9_000L, 4_000L);
   }
 
   @Test
