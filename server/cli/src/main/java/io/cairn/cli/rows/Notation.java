@@ -1,6 +1,7 @@
 package io.cairn.cli.rows;
 
 import com.google.common.base.Utf8;
+import com.google.common.primitives.Bytes;
 import io.cairn.api.Printable;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
@@ -103,6 +104,9 @@ public enum Notation {
   }
 
   private static byte[] unescape(byte[] text) throws BadRowException {
+    if (!Bytes.contains(text, (byte) '\\')) {
+      return text;
+    }
     ByteArrayOutputStream out = new ByteArrayOutputStream(text.length);
     int at = 0;
     while (at < text.length) {
