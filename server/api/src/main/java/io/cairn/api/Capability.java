@@ -9,16 +9,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A part of the API that the previous release does not understand; at present there is none. A node
- * skips fields that it does not know, so it would take a new kind of put for a plain one. Therefore
- * each node names its capabilities in {@code DescribeResponse}, and a client sends a request only
- * to a node that has what it needs.
+ * A part of the API that the previous release does not understand. A node skips fields that it does
+ * not know, so it would take a new kind of put for a plain one. Therefore each node names its
+ * capabilities in {@code DescribeResponse}, and a client sends a request only to a node that has
+ * what it needs.
  *
  * <p>A new call, or a new field that must not be skipped, gets a constant and a case in {@link
  * #neededByOrNull}. The names go over the wire and never change.
  */
 public enum Capability {
-  ;
+  /**
+   * The call {@code Page}, and the bounds of an increment. An older node refuses both by itself, so
+   * no request needs to be held back.
+   */
+  PAGES;
 
   /** Every supported node has these, but the clients of release 0.7 still look for their names. */
   private static final List<String> UNIVERSAL =
