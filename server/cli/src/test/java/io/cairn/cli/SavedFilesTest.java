@@ -1,5 +1,6 @@
 package io.cairn.cli;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Imports the same two rows from files as people and spreadsheets save them. */
 class SavedFilesTest {
@@ -193,6 +195,29 @@ class SavedFilesTest {
     assertThat(json.err())
         .contains("object 1: \"key\" is not a string", "not valid JSON at line 3");
     assertThat(scan()).isEqualTo("a\t1\nbrot\t1\n");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"tsv", "csv", "jsonl", "array"})
+  void allRowsBeforeABadByteAreWritten(String format) {
+    String row =
+        switch (format) {
+          case "tsv" -> "%s\t%s\n";
+          case "csv" -> "%s,%s\n";
+          case "jsonl" -> "{\"key\":\"%s\",\"value\":\"%s\"}\n";
+          default -> "\n{\"key\":\"%s\",\"value\":\"%s\"},";
+        };
+    StringBuilder file = new StringBuilder(format.equals("array") ? "[" : "");
+    for (int i = 0; i < 900; i++) {
+      file.append(row.formatted(i, "x".repeat(100)));
+    }
+    file.append(row.formatted("cut", "käse"));
+
+    Result result =
+        importing(file.toString().getBytes(ISO_8859_1), format.replace("array", "jsonl"));
+
+    assertThat(result.err()).contains("not UTF-8 text in line 90", "stopped after: 900 rows");
+    assertThat(scan()).hasLineCount(900).doesNotContain("cut");
   }
 
   @Test

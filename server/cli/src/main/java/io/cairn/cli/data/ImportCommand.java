@@ -1,6 +1,8 @@
 package io.cairn.cli.data;
 
 import com.google.common.io.CountingInputStream;
+import io.cairn.cli.rows.AmendedRows;
+import io.cairn.cli.rows.Notation;
 import io.cairn.cli.rows.ReadOptions;
 import io.cairn.cli.rows.RowFormat;
 import io.cairn.cli.rows.RowInput;
@@ -10,6 +12,7 @@ import io.cairn.cli.rows.WrongFileException;
 import io.cairn.cli.shell.BulkCommand;
 import io.cairn.cli.shell.BytesOption;
 import io.cairn.cli.shell.CliException;
+import io.cairn.cli.shell.DurationConverter;
 import io.cairn.cli.shell.ExitCode;
 import io.cairn.cli.shell.LevelOption;
 import io.cairn.cli.shell.OptionRange;
@@ -40,7 +43,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "import",
     description = {
-      "Import keys and values from TSV, CSV or JSON, or plain lines as keys.",
+      "Import keys and values, or whole documents, from TSV, CSV or JSON; or plain lines as keys.",
       "A bad row is reported with its line number and skipped. The others are written, and the exit"
           + " code is 1. If an import ends early, run it again: writing a row twice changes nothing.",
       "",
@@ -50,11 +53,16 @@ import picocli.CommandLine.Parameters;
       "jsonl  {\"key\": \"...\", \"value\": \"...\"}, or key_base64 and value_base64 for bytes that are not text;",
       "       \"expires\": \"2026-12-24T17:30:00Z\" for a key that expires, or else \"ttl_millis\": 60000,",
       "       which counts from the import; an array of such objects is read too",
-      "lines  each line is a key, unchanged; its value is the line's number"
+      "lines  each line is a key, unchanged; its value is the line's number",
+      "",
+      "With --key, each JSON object is a value, as the file has it. So is each row of a table with a"
+          + " header, as a JSON object of strings."
     },
     footer = {
       "  cairn import rows.tsv",
       "  cairn import rows.jsonl",
+      "  cairn import --key id --prefix user/ users.json",
+      "  cairn import --key sku --prefix product/ --ttl 7d products.csv",
       "  cairn import --header --columns sku,price --encoding windows-1252 products.csv",
       "  cairn import --format lines /usr/share/dict/words",
       "  zcat rows.tsv.gz | cairn import --format tsv -",
@@ -73,6 +81,28 @@ public final class ImportCommand extends BulkCommand {
       paramLabel = "tsv|csv|jsonl|lines",
       description = "Default: by the file's name (.tsv, .csv, .jsonl, .ndjson, .json).")
   @Nullable RowFormat format;
+
+  @Option(
+      names = "--key",
+      order = 1,
+      paramLabel = "FIELD",
+      description = "Import whole objects or rows as values, with this field or column as the key.")
+  @Nullable String keyField;
+
+  @Option(
+      names = "--prefix",
+      order = 1,
+      paramLabel = "KEY",
+      description = "Put this in front of each key.")
+  @Nullable String prefix;
+
+  @Option(
+      names = "--ttl",
+      order = 1,
+      paramLabel = "TIME",
+      converter = DurationConverter.TimeToLive.class,
+      description = "Keys expire after this time, such as 30m or 7d, unless their rows say when.")
+  @Nullable Duration ttl;
 
   @Option(
       names = "--header",
@@ -133,17 +163,40 @@ public final class ImportCommand extends BulkCommand {
     }
     delimiter.orNull(known);
     encodingOrNull();
+    prefix();
+    if (keyField != null) {
+      checkDocuments();
+    }
+  }
+
+  private void checkDocuments() {
+    if (format() == RowFormat.LINES) {
+      throw CliException.usage("--key is for tsv, csv and jsonl only.");
+    }
+    if (Boolean.FALSE.equals(header) || !columns.isEmpty()) {
+      throw CliException.usage(
+          "--key takes all columns, by their names in the header; leave out --no-header and"
+              + " --columns.");
+    }
+    if (bytes.notation() == Notation.HEX || bytes.notation() == Notation.BASE64) {
+      throw CliException.usage("--key imports text; leave out --hex and --base64.");
+    }
+  }
+
+  private byte[] prefix() {
+    return prefix == null ? new byte[0] : bytes.parse("--prefix", prefix);
   }
 
   private ReadOptions options(Limits limits) {
     return new ReadOptions(
         format(),
         bytes.notation(),
-        header,
+        keyField == null ? header : Boolean.TRUE,
         quoted,
         delimiter.orNull(format()),
         columns,
-        RowLimit.maxBytes(limits));
+        RowLimit.maxBytes(limits),
+        keyField);
   }
 
   private @Nullable Charset encodingOrNull() {
@@ -182,7 +235,11 @@ public final class ImportCommand extends BulkCommand {
       DescribeResponse cluster = client.describe();
       long aheadMillis =
           ImportRun.aheadMillis(cluster.getTimeMillis(), askedMillis, System.currentTimeMillis());
-      RowReader rows = options(cluster.getLimits()).open(text, badRows::note);
+      RowReader rows =
+          new AmendedRows(
+              options(cluster.getLimits()).open(text, badRows::note),
+              prefix(),
+              ttl == null ? 0 : ttl.toMillis());
       ImportRun run = new ImportRun(rows, badRows, aheadMillis);
       ImportRun.Summary summary =
           run.run(

@@ -6,9 +6,7 @@ import com.google.gson.stream.JsonToken;
 import com.google.gson.stream.JsonWriter;
 import io.cairn.api.Printable;
 import io.cairn.api.StrictUtf8;
-import java.io.EOFException;
 import java.io.IOException;
-import java.io.StringReader;
 import java.io.StringWriter;
 import java.time.DateTimeException;
 import java.time.Instant;
@@ -27,38 +25,7 @@ public final class JsonLinesCodec {
   private JsonLinesCodec() {}
 
   static Row decode(String text) throws BadRowException {
-    JsonReader json = new JsonReader(new StringReader(text));
-    json.setStrictness(Strictness.STRICT);
-    try {
-      Row row = readObject(json);
-      var _ = json.peek(); // throws if more follows
-      return row;
-    } catch (EOFException e) {
-      throw new BadRowException("the JSON object does not end");
-    } catch (IOException e) {
-      throw new BadRowException("not a JSON object");
-    }
-  }
-
-  /** Reads the next value to its end, even if it is a bad row. */
-  static Row readObject(JsonReader json) throws IOException, BadRowException {
-    if (json.peek() != JsonToken.BEGIN_OBJECT) {
-      json.skipValue();
-      throw new BadRowException("not a JSON object");
-    }
-    json.beginObject();
-    Row row;
-    try {
-      row = readFields(json);
-    } catch (BadRowException bad) {
-      while (json.hasNext()) {
-        json.skipValue(); // or a name
-      }
-      json.endObject();
-      throw bad;
-    }
-    json.endObject();
-    return row;
+    return JsonDecoder.readObject(text, JsonLinesCodec::readFields);
   }
 
   private static Row readFields(JsonReader json) throws IOException, BadRowException {
@@ -76,9 +43,9 @@ public final class JsonLinesCodec {
         case "version", "modified" -> json.skipValue(); // `scan -o json` prints them
         default ->
             throw new BadRowException(
-                "unknown field \""
-                    + Printable.line(BadRowException.excerpt(name))
-                    + "\"; a row has \"key\" and \"value\"");
+                "unknown field "
+                    + DocumentKeys.quoted(name)
+                    + "; a row has \"key\" and \"value\", or else --key FIELD imports whole objects");
       }
     }
     if (key == null || value == null) {
@@ -125,10 +92,7 @@ public final class JsonLinesCodec {
     if (json.peek() != JsonToken.STRING) {
       throw new BadRowException("\"" + name + "\" is not a string; write it in quotes");
     }
-    // A strict reader gives up the whole input at half a surrogate pair, which is only a bad row.
-    json.setStrictness(Strictness.LEGACY_STRICT);
-    String text = json.nextString();
-    json.setStrictness(Strictness.STRICT);
+    String text = nextString(json);
     if (name.endsWith("_base64")) {
       try {
         return Base64.getDecoder().decode(text);
@@ -141,6 +105,14 @@ public final class JsonLinesCodec {
       throw new BadRowException("\"" + name + "\" holds half a surrogate pair");
     }
     return bytes;
+  }
+
+  static String nextString(JsonReader json) throws IOException {
+    // A strict reader gives up the whole input at half a surrogate pair, which is only a bad row.
+    json.setStrictness(Strictness.LEGACY_STRICT);
+    String text = json.nextString();
+    json.setStrictness(Strictness.STRICT);
+    return text;
   }
 
   static String encode(Row row) throws IOException {

@@ -5,7 +5,7 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the formats in which each line is a JSON object, or a key. */
-record LineRows(LineReader lines, ReadOptions options) implements RowReader {
+record LineRows(LineReader lines, ReadOptions options, JsonDecoder decoder) implements RowReader {
 
   @Override
   public @Nullable Row nextOrNull() throws IOException, BadRowException {
@@ -13,7 +13,7 @@ record LineRows(LineReader lines, ReadOptions options) implements RowReader {
       String text = ByteOrderMarks.strip(line);
       RowWriter.refuseFailureMark(text);
       if (options.format() == RowFormat.JSONL && !text.isBlank()) {
-        return JsonLinesCodec.decode(text);
+        return decoder.decode(text, number());
       }
       if (options.format() == RowFormat.LINES && !text.isEmpty()) {
         byte[] number = Long.toString(number()).getBytes(StandardCharsets.US_ASCII);

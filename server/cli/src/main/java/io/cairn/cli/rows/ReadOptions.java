@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param delimiter of a CSV file
  * @param columns names or numbers of the key's and the value's column; may be empty
  * @param maxRowBytes bounds the memory for one row
+ * @param keyField the field or column with the key, if whole objects or rows are the values
  */
 public record ReadOptions(
     RowFormat format,
@@ -23,7 +24,8 @@ public record ReadOptions(
     @Nullable Boolean quoted,
     @Nullable String delimiter,
     List<String> columns,
-    int maxRowBytes) {
+    int maxRowBytes,
+    @Nullable String keyField) {
 
   private static final Pattern SPACE_AT_AN_END = Pattern.compile("(^|[\r\n]) | [\r\n]");
 
@@ -32,17 +34,23 @@ public record ReadOptions(
    * @throws WrongFileException if the file's start shows that it needs other options
    */
   public RowReader open(RowInput text, Consumer<String> notes) throws IOException {
+    DocumentKeys keys = keyField == null ? null : new DocumentKeys(keyField, notes);
+    JsonDecoder decoder =
+        keys == null ? (json, _) -> JsonLinesCodec.decode(json) : new JsonDocuments(keys);
     return switch (format) {
-      case TSV, CSV -> TableRows.open(text, this, notes);
+      case TSV, CSV -> {
+        TableRows table = TableRows.open(text, this, notes);
+        yield keys == null ? table : new TableDocuments(table, cellNotation(), keys, notes);
+      }
       case JSONL ->
-          JsonDocumentRows.isDocument(text)
-              ? new JsonDocumentRows(text, maxRowBytes)
-              : new LineRows(new LineReader(text, maxRowBytes), this);
+          JsonStreamRows.isNeededFor(text)
+              ? new JsonStreamRows(text, maxRowBytes, decoder)
+              : new LineRows(new LineReader(text, maxRowBytes), this, decoder);
       case LINES -> {
         if (SPACE_AT_AN_END.matcher(text.start()).find()) {
           notes.accept("Some lines begin or end with a space, which is part of their keys.");
         }
-        yield new LineRows(new LineReader(text, maxRowBytes), this);
+        yield new LineRows(new LineReader(text, maxRowBytes), this, decoder);
       }
     };
   }

@@ -22,6 +22,9 @@ public final class RowInput extends Reader {
 
   private static final int START_CHARS = 64 * 1024;
 
+  /** Half a surrogate pair, with which no decoded text ends. */
+  private static final char UNREAD = '\uD800';
+
   private final Reader rest;
   private final Charset encoding;
 
@@ -31,6 +34,9 @@ public final class RowInput extends Reader {
   private int position;
   private int length;
   private boolean ended;
+
+  /** True once all text before some bad bytes has been read from the file. */
+  private boolean isAtBadBytes;
 
   /** The line feeds read from the file so far, for the line number in error messages. */
   private long lineFeeds;
@@ -56,7 +62,7 @@ public final class RowInput extends Reader {
     RowInput input = new RowInput(text, Charset.forName(text.getEncoding()));
     int zero = input.start().indexOf(0); // as in binary data, and in UTF-16 that is read as UTF-8
     if (zero >= 0) {
-      throw input.notText(lineFeeds(input.start, 0, zero) + 1);
+      throw input.notText((lineFeeds(input.start, 0, zero) + 1) + ", which has a NUL byte");
     }
     return input;
   }
@@ -86,6 +92,7 @@ public final class RowInput extends Reader {
       return false;
     }
     length += Math.max(0, readRest(start, length, start.length - length));
+    refuseBadBytes(); // before any row is used: the whole file may have another encoding
     return !ended;
   }
 
@@ -116,17 +123,37 @@ public final class RowInput extends Reader {
               + RowLimit.exceeded(maxRowBytes)
               + "; a closing quote may be missing.");
     }
+    refuseBadBytes();
+    int count = ended ? -1 : decode(buffer, offset, wanted);
+    ended = count < 0;
+    lineFeeds += lineFeeds(buffer, offset, count);
+    allowedChars -= Math.max(0, count);
+    if (count == 0) {
+      refuseBadBytes();
+    }
+    return count;
+  }
+
+  /** Reads from the file, up to the first bytes that are not text. */
+  private int decode(char[] buffer, int offset, int wanted) throws IOException {
     // A read that fails leaves the text before the bad bytes in the buffer, but does not tell its
-    // length. Blank the buffer first, so that only that text's line feeds are counted.
-    Arrays.fill(buffer, offset, offset + wanted, ' ');
+    // length.
+    Arrays.fill(buffer, offset, offset + wanted, UNREAD);
     try {
-      int count = ended ? -1 : rest.read(buffer, offset, wanted);
-      ended = count < 0;
-      lineFeeds += lineFeeds(buffer, offset, count);
-      allowedChars -= Math.max(0, count);
-      return count;
+      return rest.read(buffer, offset, wanted);
     } catch (CharacterCodingException _) {
-      throw notText(lineFeeds + lineFeeds(buffer, offset, wanted) + 1);
+      isAtBadBytes = true;
+      int count = wanted;
+      while (count > 0 && buffer[offset + count - 1] == UNREAD) {
+        count--;
+      }
+      return count;
+    }
+  }
+
+  private void refuseBadBytes() throws WrongFileException {
+    if (isAtBadBytes) {
+      throw notText(Long.toString(lineFeeds + 1));
     }
   }
 
@@ -138,7 +165,7 @@ public final class RowInput extends Reader {
     return found;
   }
 
-  private WrongFileException notText(long line) {
+  private WrongFileException notText(String line) {
     return new WrongFileException(
         ("is not %s text in line %s; name its encoding, such as --encoding windows-1252 or"
                 + " --encoding UTF-16LE. If it is binary, unpack gzip or zip, or save a spreadsheet"

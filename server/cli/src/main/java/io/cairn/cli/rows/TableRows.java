@@ -29,6 +29,9 @@ final class TableRows implements RowReader {
   /** Receives warnings for the user about lines that are skipped or doubtful. */
   private Consumer<String> notes = note -> {};
 
+  /** The names of the columns as the file spells them, and normalized for comparisons. */
+  private List<String> names = List.of();
+
   private List<String> header = List.of();
   private boolean hasTitle;
 
@@ -72,18 +75,20 @@ final class TableRows implements RowReader {
               new TableRows(text.copyOfStart(), options, delimiter), text.startEndsWithLine());
       titleRows = start.titleRows();
       if (!options.hasQuotes() && options.quoted() == null) {
-        start.refuseQuotes(notes);
+        start.refuseQuotes(options.keyField() == null, notes);
       }
       if (options.header() == null) {
         start.refuseHeader(notes);
-      } else if (options.header() && options.columns().isEmpty()) {
+      } else if (options.header() && options.columns().isEmpty() && options.keyField() == null) {
         start.checkHeader(notes);
       }
     }
     TableRows table = new TableRows(text, options, delimiter);
     table.notes = notes;
     if (Boolean.TRUE.equals(options.header())) {
-      table.header = table.readHeader(titleRows);
+      String keyField = options.keyField();
+      table.names = keyField == null ? table.readHeader(titleRows) : table.findHeader(keyField);
+      table.header = table.names.stream().map(TableStart::title).toList();
     }
     table.isAtJoin = false;
     table.chooseColumns();
@@ -98,16 +103,11 @@ final class TableRows implements RowReader {
           return List.of();
         }
         if (row != null && i >= titleRows && !TableStart.isTitle(row)) {
-          hasTitle = i > 0;
-          if (hasTitle) {
-            notes.accept("The header is line " + number() + "; the lines above it are skipped.");
-          }
-          return row.stream().map(TableStart::title).toList();
+          return takeAsHeader(row, i);
         }
       }
     } catch (BadRowException e) {
-      throw new WrongFileException(
-          "cannot be read; line " + number() + ": " + e.getMessage() + ".");
+      throw unreadable(e);
     }
     throw new WrongFileException(
         "has no header with a "
@@ -115,8 +115,56 @@ final class TableRows implements RowReader {
             + " between two names; see --format and --delimiter.");
   }
 
+  /** Returns the first row that names this column. */
+  private List<String> findHeader(String column) throws IOException {
+    List<String> widest = List.of();
+    try {
+      for (int i = 0; i < TableStart.HEADER_ROWS; i++) {
+        List<String> row = cellsOrNull();
+        if (row == null) {
+          break;
+        }
+        if (row.stream().map(TableStart::title).anyMatch(TableStart.title(column)::equals)) {
+          return takeAsHeader(row, i);
+        }
+        widest = row.size() > widest.size() ? row : widest;
+      }
+    } catch (BadRowException e) {
+      throw unreadable(e);
+    }
+    if (widest.isEmpty()) {
+      return widest;
+    }
+    throw new WrongFileException(
+        "has no column '%s' for --key; its header seems to be %s%s."
+            .formatted(
+                column,
+                BadRowException.excerpt(widest.toString()),
+                widest.size() == 1 ? "; see --format and --delimiter" : ""));
+  }
+
+  private List<String> takeAsHeader(List<String> row, int rowsAbove) {
+    hasTitle = rowsAbove > 0;
+    if (hasTitle) {
+      notes.accept("The header is line " + number() + "; the lines above it are skipped.");
+    }
+    return row;
+  }
+
+  private WrongFileException unreadable(BadRowException bad) {
+    return new WrongFileException(
+        "cannot be read; line " + number() + ": " + bad.getMessage() + ".");
+  }
+
+  /** Returns the names in the header, as the file spells them. */
+  List<String> names() {
+    return names;
+  }
+
   private void chooseColumns() throws WrongFileException {
-    if (!options.columns().isEmpty()) {
+    if (options.keyField() != null) {
+      valueColumn = Math.max(1, header.size() - 1); // so that a row keeps its last empty cells
+    } else if (!options.columns().isEmpty()) {
       keyColumn = column(options.columns().get(0), header);
       valueColumn = column(options.columns().get(1), header);
     } else if (header.contains("key") && header.contains("value")) {
@@ -177,7 +225,7 @@ final class TableRows implements RowReader {
     boolean isHeader =
         row.size() == header.size() && row.stream().map(TableStart::title).toList().equals(header);
     if (!isAtJoin) {
-      if (isHeader) {
+      if (isHeader && options.keyField() == null) {
         notes.accept("Line " + number() + " repeats the header, but is taken as a row.");
       }
       return false;
@@ -202,18 +250,24 @@ final class TableRows implements RowReader {
     return row.size() == 3 && row.get(2).equals(MARK);
   }
 
-  @Override
-  public @Nullable Row nextOrNull() throws IOException, BadRowException {
+  /** Returns the cells of the next row of data. */
+  @Nullable List<String> dataOrNull() throws IOException, BadRowException {
     List<String> row = cellsOrNull();
     while (row != null && isPreamble(row)) {
       notes.accept("Line " + number() + " is at the top of an appended file, and is skipped.");
       row = cellsOrNull();
     }
+    if (row != null && row.size() == 1) {
+      RowWriter.refuseFailureMark(row.get(0));
+    }
+    return row;
+  }
+
+  @Override
+  public @Nullable Row nextOrNull() throws IOException, BadRowException {
+    List<String> row = dataOrNull();
     if (row == null) {
       return null;
-    }
-    if (row.size() == 1) {
-      RowWriter.refuseFailureMark(row.get(0));
     }
     if (row.size() <= Math.max(keyColumn, valueColumn)) {
       throw new BadRowException(
@@ -244,7 +298,8 @@ final class TableRows implements RowReader {
   }
 
   private String tooManyCells() {
-    return "more than one %s; --columns chooses two columns, and a %<s inside a key or value %s"
+    return ("more than one %s; --columns chooses two columns, --key imports whole rows, and a %<s"
+            + " inside a key or value %s")
         .formatted(
             CsvCells.shown(delimiter), options.hasQuotes() ? "needs quotes" : "is written \\t");
   }

@@ -58,7 +58,10 @@ final class TableStart {
     }
   }
 
-  void refuseQuotes(Consumer<String> notes) throws WrongFileException {
+  /**
+   * @param isOfPairs true if each row should have two cells
+   */
+  void refuseQuotes(boolean isOfPairs, Consumer<String> notes) throws WrongFileException {
     List<String> withQuotes =
         rows.stream().flatMap(List::stream).filter(cell -> cell.contains("\"")).toList();
     if (withQuotes.isEmpty()) {
@@ -67,7 +70,7 @@ final class TableStart {
     boolean allWellFormed = withQuotes.stream().allMatch(TableStart::isQuoted);
     if (rows.stream().allMatch(row -> isQuoted(row.get(0)))
         || (allWellFormed && withQuotes.stream().anyMatch(TableStart::hasDoubledQuotes))
-        || hasBrokenCell()) {
+        || hasBrokenCell(isOfPairs ? 2 : rows.stream().mapToInt(List::size).max().orElseThrow())) {
       throw new WrongFileException(
           "has cells in quotes, as spreadsheets write them; give --quoted to remove the quotes, or"
               + " --no-quoted if they are part of the text.");
@@ -86,12 +89,14 @@ final class TableStart {
   }
 
   /** True if a tab or a line feed in a quoted cell has made a row of the wrong width. */
-  private boolean hasBrokenCell() {
+  private boolean hasBrokenCell(int width) {
     List<String> opening = null;
     for (List<String> row : rows) {
       for (String cell : row) {
         if (cell.chars().filter(c -> c == '"').count() % 2 == 1) {
-          if (opening != null && cell.endsWith("\"") && (row.size() != 2 || opening.size() != 2)) {
+          if (opening != null
+              && cell.endsWith("\"")
+              && (row.size() != width || opening.size() != width)) {
             return true;
           }
           opening = cell.startsWith("\"") ? row : null;

@@ -28,7 +28,7 @@ public final class TestFiles {
   }
 
   static RowReader open(RowFormat format, Notation notation, InputStream file) throws IOException {
-    return new ReadOptions(format, notation, null, null, null, List.of(), 100_000)
+    return new ReadOptions(format, notation, null, null, null, List.of(), 100_000, null)
         .open(RowInput.open(file, null), note -> {});
   }
 
