@@ -153,7 +153,7 @@
               </target>
             </configuration>
           </execution>
-          <!-- The wheel and the npm tarball. -->
+          <!-- The wheel and the npm tarball, and meanwhile the Javadoc of the supported classes. -->
           <execution>
             <id>client-packages</id>
             <phase>prepare-package</phase>
@@ -161,11 +161,32 @@
             <configuration>
               <target>
                 <delete dir="${project.build.directory}/clients"/>
-                <exec executable="${java.home}/bin/java" failonerror="true">
-                  <arg file="../clients/tools/Packages.java"/>
-                  <arg file="../clients"/>
-                  <arg file="${project.build.directory}/clients"/>
-                </exec>
+                <delete dir="${project.build.directory}/javadoc"/>
+                <parallel>
+                  <exec executable="${java.home}/bin/java" failonerror="true">
+                    <arg file="../clients/tools/Packages.java"/>
+                    <arg file="../clients"/>
+                    <arg file="${project.build.directory}/clients"/>
+                  </exec>
+                  <!-- Spring is not on this class path, so the log lists its types as missing. The compiler checks the comments. -->
+                  <apply executable="${java.home}/bin/javadoc" dir=".." relative="true" parallel="true" failonerror="true" output="${project.build.directory}/javadoc.log">
+                    <env key="CLASSPATH" value="${toString:maven.test.classpath}"/>
+                    <arg line="-J-XX:+UseSerialGC -J-XX:TieredStopAtLevel=1 -locale en_US -encoding UTF-8 -Xdoclint:none --ignore-source-errors"/>
+                    <arg line="-quiet -public -notimestamp -nohelp -notree --no-fonts -windowtitle Cairn -doctitle 'Cairn ${project.version}'"/>
+                    <arg value="-d"/>
+                    <arg file="${project.build.directory}/javadoc"/>
+                    <fileset dir="..">
+                      <include name="clients/java/src/main/java/io/cairn/client/*.java"/>
+                      <include name="spring-boot-starter/src/main/java/io/cairn/spring/*.java"/>
+                      <include name="test/src/main/java/io/cairn/test/*.java"/>
+                      <include name="api/src/main/java/io/cairn/api/Failure.java"/>
+                      <include name="node/src/main/java/io/cairn/node/CairnMember.java"/>
+                      <include name="node/src/main/java/io/cairn/node/config/ConfigException.java"/>
+                      <include name="node/src/main/java/io/cairn/node/data/NodeStartException.java"/>
+                      <not><containsregexp expression="^(/\*| )\*.*\bInternal:"/></not>
+                    </fileset>
+                  </apply>
+                </parallel>
               </target>
             </configuration>
           </execution>

@@ -34,6 +34,10 @@
       <outputDirectory>clients</outputDirectory>
     </fileSet>
     <fileSet>
+      <directory>${project.build.directory}/javadoc</directory>
+      <outputDirectory>javadoc</outputDirectory>
+    </fileSet>
+    <fileSet>
       <directory>src/main/dist/licenses</directory>
       <outputDirectory>licenses</outputDirectory>
     </fileSet>

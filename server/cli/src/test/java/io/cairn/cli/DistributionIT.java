@@ -302,6 +302,17 @@ class DistributionIT {
   }
 
   @Test
+  void theJavadocHasTheSupportedClassesOnly() {
+    Path javadoc = Path.of("target", "cairn", "javadoc");
+
+    assertThat(javadoc.resolve("index.html"))
+        .content()
+        .contains("io.cairn.client", "io.cairn.node", "io.cairn.spring", "io.cairn.test");
+    assertThat(javadoc.resolve("io/cairn/client/CairnClient.html")).content().contains("multiGet");
+    assertThat(javadoc.resolve("io/cairn/client/BulkWriter.html")).doesNotExist();
+  }
+
+  @Test
   void theMainJarRunsByItself() throws Exception {
     assertThat(CairnProcess.runJar(folder, "version").out()).startsWith("cairn ");
     try (CairnProcess node = CairnProcess.startNodeByJar(folder, folder.resolve("data"))) {
