@@ -112,7 +112,7 @@ final class TextTargets {
 
   private static void readRows(RowFormat format, byte[] file) throws IOException {
     RowReader rows =
-        new ReadOptions(format, Notation.PLAIN, null, null, null, List.of(), 1_000, null)
+        new ReadOptions(format, Notation.PLAIN, true, null, null, null, List.of(), 1_000, null)
             .open(RowInput.open(new ByteArrayInputStream(file), null), _ -> {});
     for (int number = 0; number <= file.length; number++) {
       try {

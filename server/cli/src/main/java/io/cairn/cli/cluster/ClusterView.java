@@ -1,7 +1,7 @@
 package io.cairn.cli.cluster;
 
 import com.google.protobuf.ByteString;
-import io.cairn.cli.rows.Notation;
+import io.cairn.cli.rows.TupleKeys;
 import io.cairn.cli.shell.Table;
 import io.cairn.cli.shell.Units;
 import io.cairn.client.CairnClient;
@@ -77,7 +77,7 @@ public record ClusterView(
 
   /** Returns a key as the other commands print it. */
   static String text(ByteString key) {
-    return Notation.ESCAPED.text(key.toByteArray());
+    return TupleKeys.forPeople(key.toByteArray());
   }
 
   /**

@@ -51,7 +51,7 @@ final class ConditionOptions {
       return Condition.version(version);
     }
     if (value != null) {
-      return Condition.value(notation.parse("OLD", value));
+      return Condition.value(notation.parseValue("OLD", value));
     }
     return absent ? Condition.absent() : present ? Condition.present() : null;
   }

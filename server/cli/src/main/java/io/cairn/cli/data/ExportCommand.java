@@ -291,6 +291,11 @@ public final class ExportCommand extends BulkCommand {
             : bytes.notation();
     String between = Objects.requireNonNullElse(delimiter.orNull(format()), ",");
     return new RowWriter(
-        format(), notation, between.charAt(0), !Boolean.FALSE.equals(escapesFormulas), out);
+        format(),
+        notation,
+        bytes.hasTuples(),
+        between.charAt(0),
+        !Boolean.FALSE.equals(escapesFormulas),
+        out);
   }
 }

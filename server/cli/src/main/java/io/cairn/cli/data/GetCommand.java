@@ -26,6 +26,7 @@ import picocli.CommandLine.Option;
       "  cairn get --raw photo > photo.jpg         the bytes and nothing else",
       "  cairn get -o json greeting                with the version and time of the last change",
       "  cairn get --hex 00ff                      a key that is not text",
+      "  cairn get --tuple '(\"user\", 7)'           a key of several parts",
       "  cairn get --max-staleness 2s greeting     from any replica, at most this old"
     })
 public final class GetCommand extends KeyCommand {
@@ -58,7 +59,7 @@ public final class GetCommand extends KeyCommand {
       return ExitCode.FAILED;
     }
     if (format.isJson()) {
-      println(Json.entry(keyBytes, value));
+      println(Json.entry(keyBytes, value, notation));
       return ExitCode.OK;
     }
     byte[] shown = notation.format(value.value());

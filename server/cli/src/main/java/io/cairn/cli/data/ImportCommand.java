@@ -62,6 +62,7 @@ import picocli.CommandLine.Parameters;
       "  cairn import rows.tsv",
       "  cairn import rows.jsonl",
       "  cairn import --key id --prefix user/ users.json",
+      "  cairn import --key id --tuple --prefix '(\"user\")' users.jsonl      keys such as (\"user\", 7)",
       "  cairn import --key sku --prefix product/ --ttl 7d products.csv",
       "  cairn import --header --columns sku,price --encoding windows-1252 products.csv",
       "  cairn import --format lines /usr/share/dict/words",
@@ -191,6 +192,7 @@ public final class ImportCommand extends BulkCommand {
     return new ReadOptions(
         format(),
         bytes.notation(),
+        bytes.hasTuples(),
         keyField == null ? header : Boolean.TRUE,
         quoted,
         delimiter.orNull(format()),
@@ -239,6 +241,7 @@ public final class ImportCommand extends BulkCommand {
           new AmendedRows(
               options(cluster.getLimits()).open(text, badRows::note),
               prefix(),
+              prefix != null && bytes.isTuple(prefix),
               ttl == null ? 0 : ttl.toMillis());
       ImportRun run = new ImportRun(rows, badRows, aheadMillis);
       ImportRun.Summary summary =

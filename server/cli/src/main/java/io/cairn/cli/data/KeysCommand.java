@@ -14,11 +14,12 @@ import picocli.CommandLine.Command;
     description = {
       "Print keys in key order, one per line.",
       "Tabs, line feeds, backslashes and bytes that are not text are printed as \\t, \\n, \\\\ and \\xNN.",
-      "--escaped accepts arguments in this form."
+      "--escaped accepts arguments in this form. A terminal shows tuples as --tuple does."
     },
     footer = {
       "  cairn keys | wc -l                        how many there are",
       "  cairn keys --prefix user/ --limit 10",
+      "  cairn keys --tuple --prefix '(\"score\")' --reverse --limit 10 --after '(\"score\", 90, \"ann\")'",
       "  cairn keys --hex --reverse",
       "  cairn keys | while IFS= read -r key; do cairn get --escaped \"$key\"; done"
     })
@@ -31,7 +32,8 @@ public final class KeysCommand extends ListingCommand {
       while (keys.hasNext()) {
         byte[] key = keys.next();
         if (format.isJson()) {
-          out.println(Json.object(json -> JsonLinesCodec.writeBytes(json, "key", key)));
+          out.println(
+              Json.object(json -> JsonLinesCodec.writeKey(json, "key", key, bytes.hasTuples())));
         } else {
           out.write(bytes.formatOnOneLine(key));
           out.write('\n');

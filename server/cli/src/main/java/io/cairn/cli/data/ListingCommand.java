@@ -25,6 +25,15 @@ abstract class ListingCommand extends ClientCommand {
   @Option(names = "--reverse", order = 5, description = "Begin with the last key.")
   boolean reverse;
 
+  @Option(
+      names = "--after",
+      order = 6,
+      paramLabel = "KEY",
+      description =
+          "Begin after this key, such as the last one of the previous page. With --reverse, that"
+              + " is the next smaller key.")
+  String after = "";
+
   @Mixin BytesOption bytes;
   @Mixin ReadLevelOption consistency;
   @Mixin SnapshotReadOption snapshotRead;
@@ -45,6 +54,7 @@ abstract class ListingCommand extends ClientCommand {
   /** Returns the scan, unless {@link BytesOption#refusePrinted} refuses a key of its range. */
   final ScanOptions options(CairnClient client) {
     range.refusePrinted(client, bytes, consistency.level());
+    bytes.refusePrinted("--after", after, key -> client.exists(key, consistency.level()));
     return options();
   }
 
@@ -52,7 +62,11 @@ abstract class ListingCommand extends ClientCommand {
     if (limit < 0) {
       throw CliException.usage("--limit must be 0 (for all) or more, not " + limit + ".");
     }
-    ScanOptions options = ScanOptions.in(range.range(bytes)).limit(limit).at(consistency.level());
+    ScanOptions options =
+        ScanOptions.in(range.range(bytes))
+            .after(bytes.parse("--after", after))
+            .limit(limit)
+            .at(consistency.level());
     return snapshotRead.addTo(reverse ? options.reversed() : options, false);
   }
 }

@@ -24,6 +24,7 @@ import picocli.CommandLine.Parameters;
       "  cairn put photo - < photo.jpg             the value from stdin, byte for byte",
       "  cairn put temperature -- -5               after --, nothing is an option",
       "  cairn put --hex 00ff cafe                 bytes that are not text",
+      "  cairn put --tuple '(\"user\", 7)' ann       a key of several parts",
       "  cairn put owner me --if-absent            only if the key does not exist",
       "  cairn put session/7 ann --ttl 30m         it expires after half an hour",
       "  cairn put --consistency eventual greeting hello"
@@ -45,13 +46,13 @@ public final class PutCommand extends KeyCommand {
     super.checkArguments();
     conditions.check(consistency.level);
     if (!value.equals("-")) {
-      notation.parse("VALUE", value);
+      notation.parseValue("VALUE", value);
     }
   }
 
   @Override
   protected int run(CairnClient client) throws IOException {
-    byte[] valueBytes = value.equals("-") ? readInput(client) : notation.parse("VALUE", value);
+    byte[] valueBytes = value.equals("-") ? readInput(client) : notation.parseValue("VALUE", value);
     byte[] keyBytes = keyBytes(client, consistency.level);
     Condition condition = conditions.conditionOrNull(notation);
     return condition == null

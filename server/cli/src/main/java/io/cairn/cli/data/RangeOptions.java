@@ -1,6 +1,6 @@
 package io.cairn.cli.data;
 
-import io.cairn.api.KeyRanges;
+import io.cairn.cli.rows.TupleKeys;
 import io.cairn.cli.shell.BytesOption;
 import io.cairn.cli.shell.CliException;
 import io.cairn.client.CairnClient;
@@ -78,7 +78,7 @@ public final class RangeOptions {
   /** The range that the options name. */
   KeyRange range(BytesOption bytes) {
     Range keys = keys(bytes);
-    if (prefix != null) {
+    if (prefix != null && !bytes.isTuple(prefix)) {
       return KeyRange.prefix(keys.start().toByteArray());
     }
     return isEverything()
@@ -98,7 +98,7 @@ public final class RangeOptions {
     }
     if (prefix != null) {
       byte[] start = bytes.parse("--prefix", prefix);
-      return new Range(Key.of(start), Key.of(KeyRanges.endOfPrefix(start)));
+      return new Range(Key.of(start), Key.of(TupleKeys.endOfPrefix(start, bytes.isTuple(prefix))));
     }
     byte[] start = from == null ? new byte[0] : bytes.parse("--from", from);
     byte[] end = to == null ? new byte[0] : bytes.parse("--to", to);

@@ -14,11 +14,13 @@ import picocli.CommandLine.Command;
     description = {
       "Print keys and values in key order: key, tab, value.",
       "Tabs, line feeds, backslashes and bytes that are not text are printed as \\t, \\n, \\\\ and \\xNN.",
-      "--escaped accepts arguments in this form."
+      "--escaped accepts arguments in this form. A terminal shows tuples as --tuple does."
     },
     footer = {
       "  cairn scan                                everything",
       "  cairn scan --prefix user/ --limit 10",
+      "  cairn scan --prefix user/ --limit 10 --after user/42      the next page",
+      "  cairn scan --tuple --prefix '(\"order\", 7)'",
       "  cairn scan --from a --to n                from a, up to but not including n",
       "  cairn scan --reverse --limit 1            the last key",
       "  cairn scan -o json                        with versions, one object per line"
@@ -32,11 +34,11 @@ public final class ScanCommand extends ListingCommand {
       while (entries.hasNext()) {
         ScanEntry entry = entries.next();
         if (format.isJson()) {
-          out.println(Json.entry(entry));
+          out.println(Json.entry(entry, bytes));
         } else {
           out.write(bytes.formatOnOneLine(entry.key()));
           out.write('\t');
-          out.write(bytes.formatOnOneLine(entry.value().value()));
+          out.write(bytes.lineNotation().write(entry.value().value()));
           out.write('\n');
         }
       }

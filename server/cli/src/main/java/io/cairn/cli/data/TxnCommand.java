@@ -4,10 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.cairn.cli.rows.BadRowException;
 import io.cairn.cli.rows.LineReader;
-import io.cairn.cli.rows.Notation;
 import io.cairn.cli.rows.RowInput;
 import io.cairn.cli.rows.RowLimit;
+import io.cairn.cli.rows.TupleKeys;
 import io.cairn.cli.rows.WrongFileException;
+import io.cairn.cli.shell.BytesOption;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.ClientCommand;
 import io.cairn.cli.shell.ExitCode;
@@ -16,6 +17,7 @@ import io.cairn.cli.shell.Units;
 import io.cairn.client.CairnClient;
 import io.cairn.client.Condition;
 import io.cairn.client.KeyRange;
+import io.cairn.client.Tuple;
 import io.cairn.client.Txn;
 import io.cairn.client.TxnResult;
 import io.cairn.client.VersionedValue;
@@ -24,6 +26,10 @@ import io.cairn.v1.Limits;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -41,16 +47,23 @@ import picocli.CommandLine.Mixin;
       "  get KEY",
       "If any `if` condition fails, nothing is written and the exit code is 1. A `get`"
           + " returns the value from before the writes.",
-      "Keys and values are as `keys` and `scan` print them; a space in a key is \\x20."
+      "Keys and values are as `keys` and `scan` print them; a space in a key is \\x20,"
+          + " except in a tuple."
     },
     footer = {
       "  printf 'if stock version 7\\nput stock 3\\nput order/7 book\\n' | cairn txn",
+      "  echo 'increment (\"stock\", 7) -1' | cairn txn --tuple",
       "  cairn txn < moves.txt"
     })
 public final class TxnCommand extends ClientCommand {
   /** A node accepts this many checks, gets and writes for each key of limits.max-keys. */
   private static final int STATEMENTS_PER_KEY = 4;
 
+  /** A statement whose key is a tuple, which may have spaces: its verb, key and rest. */
+  private static final Pattern WITH_TUPLE =
+      Pattern.compile("(?s)(\\S++) (\\((?:[^\")]++|\"(?:[^\"\\\\]++|\\\\.)*+\")*+\\))(?: (.*))?");
+
+  @Mixin BytesOption notation;
   @Mixin TtlOption ttl;
   @Mixin DataFormat format;
 
@@ -64,6 +77,11 @@ public final class TxnCommand extends ClientCommand {
 
   /** The size of the keys and values so far. */
   private long dataBytes;
+
+  @Override
+  protected void checkArguments() {
+    notation.check();
+  }
 
   private void readInput(Limits limits) {
     try {
@@ -101,7 +119,7 @@ public final class TxnCommand extends ClientCommand {
   }
 
   private void add(String text) throws BadRowException {
-    String[] words = text.stripTrailing().split(" ", 3);
+    String[] words = words(text.stripTrailing());
     if (words[0].isEmpty() && words.length == 1) {
       return;
     }
@@ -111,7 +129,7 @@ public final class TxnCommand extends ClientCommand {
       return;
     }
     String rest = words.length == 3 ? words[2] : null;
-    byte[] key = bytes(words.length > 1 ? words[1] : "");
+    byte[] key = key(words.length > 1 ? words[1] : "");
     // An empty variable in a script must not select every key.
     if (key.length == 0 && words[0].equals("clear")) {
       throw new BadRowException(
@@ -134,7 +152,10 @@ public final class TxnCommand extends ClientCommand {
       }
       case "delete" -> txn.delete(alone(key, rest));
       case "increment" -> txn.increment(key, rest == null ? 1 : number(rest), options);
-      case "clear" -> txn.clear(KeyRange.prefix(alone(key, rest)));
+      case "clear" -> {
+        byte[] prefix = alone(key, rest);
+        txn.clear(isTuple(words[1]) ? Tuple.unpack(prefix).range() : KeyRange.prefix(prefix));
+      }
       case "clear-all" -> throw new BadRowException("'clear-all' takes no prefix; 'clear' does");
       case "get" -> {
         txn.get(alone(key, rest));
@@ -146,6 +167,33 @@ public final class TxnCommand extends ClientCommand {
                   + BadRowException.excerpt(words[0])
                   + "' is none of if, clear, put, delete, increment, get");
     }
+  }
+
+  /** Returns up to three words: the verb, the key, and the rest. */
+  private String[] words(String statement) {
+    Matcher tuple = WITH_TUPLE.matcher(statement);
+    if (tuple.matches()) {
+      if (notation.hasTuples()) {
+        return Stream.of(tuple.group(1), tuple.group(2), tuple.group(3))
+            .filter(Objects::nonNull)
+            .toArray(String[]::new);
+      }
+      notation.pointToTuples(tuple.group(2));
+    }
+    return statement.split(" ", 3);
+  }
+
+  private boolean isTuple(String key) {
+    return notation.hasTuples() && TupleKeys.isMeant(key);
+  }
+
+  private byte[] key(String text) throws BadRowException {
+    if (!isTuple(text)) {
+      return bytes(text);
+    }
+    byte[] key = TupleKeys.parse(text).pack();
+    dataBytes += key.length;
+    return key;
   }
 
   private static byte[] alone(byte[] key, @Nullable String rest) throws BadRowException {
@@ -177,7 +225,7 @@ public final class TxnCommand extends ClientCommand {
   }
 
   private byte[] bytes(String text) throws BadRowException {
-    byte[] bytes = Notation.ESCAPED.read(text.getBytes(UTF_8));
+    byte[] bytes = notation.lineNotation().read(text.getBytes(UTF_8));
     dataBytes += bytes.length;
     return bytes;
   }
@@ -210,11 +258,11 @@ public final class TxnCommand extends ClientCommand {
       return;
     }
     if (format.isJson()) {
-      println(Json.entry(key, value));
+      println(Json.entry(key, value, notation));
     } else {
-      shell().out().write(Notation.ESCAPED.write(key));
+      shell().out().write(notation.formatOnOneLine(key));
       shell().out().write('\t');
-      shell().out().write(Notation.ESCAPED.write(value.value()));
+      shell().out().write(notation.lineNotation().write(value.value()));
       shell().out().write('\n');
     }
   }

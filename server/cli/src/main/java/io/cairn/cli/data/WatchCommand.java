@@ -208,10 +208,11 @@ public final class WatchCommand extends ClientCommand {
     out.print(nameOf(change.type()));
     out.write('\t');
     out.write(bytes.formatOnOneLine(change.key()));
-    byte[] second = change.type() == Change.Type.RANGE_DELETE ? change.end() : change.value();
+    boolean isClear = change.type() == Change.Type.RANGE_DELETE;
+    byte[] second = isClear ? change.end() : change.value();
     if (second != null) {
       out.write('\t');
-      out.write(bytes.formatOnOneLine(second));
+      out.write(isClear ? bytes.formatOnOneLine(second) : bytes.lineNotation().write(second));
     }
     out.write('\n');
   }
@@ -220,12 +221,12 @@ public final class WatchCommand extends ClientCommand {
     return type == Change.Type.RANGE_DELETE ? "clear" : type.name().toLowerCase(Locale.ROOT);
   }
 
-  private static String json(Change change) {
+  private String json(Change change) {
     return Json.object(json -> {
       json.name("type").value(nameOf(change.type()));
-      JsonLinesCodec.writeBytes(json, "key", change.key());
+      JsonLinesCodec.writeKey(json, "key", change.key(), bytes.hasTuples());
       if (change.type() == Change.Type.RANGE_DELETE) {
-        JsonLinesCodec.writeBytes(json, "end", change.end());
+        JsonLinesCodec.writeKey(json, "end", change.end(), bytes.hasTuples());
       }
       byte[] value = change.value();
       if (value != null) {

@@ -3,6 +3,7 @@ package io.cairn.cli.rows;
 import com.google.common.hash.Hashing;
 import io.cairn.api.Printable;
 import io.cairn.api.StrictUtf8;
+import io.cairn.client.Tuple;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -19,13 +20,15 @@ final class DocumentKeys {
   private static final int MAX_REMEMBERED = 2_000_000;
 
   private final String field;
+  private final boolean makesTuples;
   private final Consumer<String> notes;
 
   /** The line of each key, by a fingerprint, because keys may be long. */
   private final Map<Long, Long> lines = new HashMap<>();
 
-  DocumentKeys(String field, Consumer<String> notes) {
+  DocumentKeys(String field, boolean makesTuples, Consumer<String> notes) {
     this.field = field;
+    this.makesTuples = makesTuples;
     this.notes = notes;
   }
 
@@ -34,13 +37,16 @@ final class DocumentKeys {
   }
 
   /** Returns the key of the document in a line, whose key field has this text. */
-  byte[] keyOf(String text, long line) throws BadRowException {
+  byte[] keyOf(String text, boolean isNumber, long line) throws BadRowException {
     if (text.isBlank()) {
       throw badField("is empty");
     }
     byte[] key = StrictUtf8.encodeOrNull(text);
     if (key == null) {
       throw badField("holds half a surrogate pair");
+    }
+    if (makesTuples) {
+      key = (isNumber ? Tuple.of(integer(text)) : Tuple.of(text)).pack();
     }
     long fingerprint = Hashing.farmHashFingerprint64().hashBytes(key).asLong();
     Long earlier = lines.get(fingerprint);
@@ -49,6 +55,14 @@ final class DocumentKeys {
     }
     remember(fingerprint, line);
     return key;
+  }
+
+  private long integer(String number) throws BadRowException {
+    try {
+      return Long.parseLong(number);
+    } catch (NumberFormatException _) {
+      throw badField("is not an integer of 64 bits, so a tuple cannot hold it");
+    }
   }
 
   private void remember(long fingerprint, long line) {

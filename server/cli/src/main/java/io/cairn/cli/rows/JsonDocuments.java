@@ -20,16 +20,18 @@ record JsonDocuments(DocumentKeys keys) implements JsonDecoder {
   /** A message lists this many of an object's fields. */
   private static final int LISTED_FIELDS = 10;
 
+  private record KeyField(String text, boolean isNumber) {}
+
   @Override
   public Row decode(String text, long line) throws BadRowException {
-    String key = JsonDecoder.readObject(text, this::readKeyField);
+    KeyField key = JsonDecoder.readObject(text, this::readKeyField);
     boolean isIndented = text.indexOf('\n') >= 0 || text.indexOf('\r') >= 0;
     String value = isIndented ? STRING_OR_SPACE.matcher(text).replaceAll("$1") : text.strip();
-    return new Row(keys.keyOf(key, line), value.getBytes(UTF_8));
+    return new Row(keys.keyOf(key.text, key.isNumber, line), value.getBytes(UTF_8));
   }
 
-  private String readKeyField(JsonReader json) throws IOException, BadRowException {
-    String key = null;
+  private KeyField readKeyField(JsonReader json) throws IOException, BadRowException {
+    KeyField key = null;
     List<String> others = new ArrayList<>();
     while (json.hasNext()) {
       String name = json.nextName();
@@ -54,9 +56,10 @@ record JsonDocuments(DocumentKeys keys) implements JsonDecoder {
     return key;
   }
 
-  private String readKey(JsonReader json) throws IOException, BadRowException {
+  private KeyField readKey(JsonReader json) throws IOException, BadRowException {
     return switch (json.peek()) {
-      case STRING, NUMBER -> JsonLinesCodec.nextString(json);
+      case STRING -> new KeyField(JsonLinesCodec.nextString(json), false);
+      case NUMBER -> new KeyField(json.nextString(), true);
       case NULL -> throw keys.badField("is null");
       case BOOLEAN -> throw noKey("true or false");
       case BEGIN_ARRAY -> throw noKey("an array");

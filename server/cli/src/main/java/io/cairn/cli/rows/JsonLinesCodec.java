@@ -16,9 +16,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Encodes and decodes the rows of the JSON Lines format, for import and export. There is one object
  * per line: {@code {"key": "a", "value": "b"}}. Bytes that are not well-formed UTF-8 are in {@code
- * key_base64} and {@code value_base64} instead. A key that expires has that time in {@code
- * expires}, and the time that it had left in {@code ttl_millis}. An import ignores {@code
- * ttl_millis} if {@code expires} is present, which stays correct however old the file is.
+ * key_base64} and {@code value_base64} instead, and a tuple may be in {@code key_tuple}. A key that
+ * expires has that time in {@code expires}, and the time that it had left in {@code ttl_millis}. An
+ * import ignores {@code ttl_millis} if {@code expires} is present, which stays correct however old
+ * the file is.
  */
 public final class JsonLinesCodec {
 
@@ -36,7 +37,7 @@ public final class JsonLinesCodec {
     while (json.hasNext()) {
       String name = json.nextName();
       switch (name) {
-        case "key", "key_base64" -> key = readBytes(json, name, "key", key);
+        case "key", "key_base64", "key_tuple" -> key = readBytes(json, name, "key", key);
         case "value", "value_base64" -> value = readBytes(json, name, "value", value);
         case "ttl_millis" -> ttlMillis = readTtl(json);
         case "expires" -> expiresMillis = readExpiry(json);
@@ -93,6 +94,9 @@ public final class JsonLinesCodec {
       throw new BadRowException("\"" + name + "\" is not a string; write it in quotes");
     }
     String text = nextString(json);
+    if (name.endsWith("_tuple")) {
+      return TupleKeys.parse(text).pack();
+    }
     if (name.endsWith("_base64")) {
       try {
         return Base64.getDecoder().decode(text);
@@ -115,11 +119,11 @@ public final class JsonLinesCodec {
     return text;
   }
 
-  static String encode(Row row) throws IOException {
+  static String encode(Row row, boolean hasTuples) throws IOException {
     StringWriter line = new StringWriter();
     try (JsonWriter json = new JsonWriter(line)) {
       json.beginObject();
-      writeBytes(json, "key", row.key());
+      writeKey(json, "key", row.key(), hasTuples);
       writeBytes(json, "value", row.value());
       writeExpiry(json, row.expiresMillis(), row.ttlMillis());
       json.endObject();
@@ -138,6 +142,19 @@ public final class JsonLinesCodec {
       long expires = expiresMillis == 0 ? Row.expiryOf(ttlMillis) : expiresMillis;
       json.name("ttl_millis").value(ttlMillis);
       json.name("expires").value(Instant.ofEpochMilli(expires).toString());
+    }
+  }
+
+  /**
+   * Like {@link #writeBytes}; but if the user has asked for tuples, they get a name of their own.
+   */
+  public static void writeKey(JsonWriter json, String name, byte[] key, boolean hasTuples)
+      throws IOException {
+    String tuple = hasTuples ? TupleKeys.textOrNull(key) : null;
+    if (tuple != null) {
+      json.name(name + "_tuple").value(tuple);
+    } else {
+      writeBytes(json, name, key);
     }
   }
 

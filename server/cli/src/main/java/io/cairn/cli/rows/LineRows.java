@@ -17,7 +17,7 @@ record LineRows(LineReader lines, ReadOptions options, JsonDecoder decoder) impl
       }
       if (options.format() == RowFormat.LINES && !text.isEmpty()) {
         byte[] number = Long.toString(number()).getBytes(StandardCharsets.US_ASCII);
-        return new Row(options.notation().read(text.getBytes(StandardCharsets.UTF_8)), number);
+        return new Row(options.readKey(text, options.notation()), number);
       }
     }
     return null;

@@ -1,5 +1,7 @@
 package io.cairn.cli.rows;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
@@ -10,6 +12,8 @@ import org.jspecify.annotations.Nullable;
  * How to read a file. Null means that the user did not say; if the file leaves doubt then, it is
  * refused with the name of the option.
  *
+ * @param hasTuples true if keys that begin with a parenthesis are tuples, and so are those of
+ *     documents
  * @param header true if the first row of a table names its columns
  * @param quoted true if a TSV file has quotes as in CSV, instead of backslashes
  * @param delimiter of a CSV file
@@ -20,6 +24,7 @@ import org.jspecify.annotations.Nullable;
 public record ReadOptions(
     RowFormat format,
     Notation notation,
+    boolean hasTuples,
     @Nullable Boolean header,
     @Nullable Boolean quoted,
     @Nullable String delimiter,
@@ -34,7 +39,7 @@ public record ReadOptions(
    * @throws WrongFileException if the file's start shows that it needs other options
    */
   public RowReader open(RowInput text, Consumer<String> notes) throws IOException {
-    DocumentKeys keys = keyField == null ? null : new DocumentKeys(keyField, notes);
+    DocumentKeys keys = keyField == null ? null : new DocumentKeys(keyField, hasTuples, notes);
     JsonDecoder decoder =
         keys == null ? (json, _) -> JsonLinesCodec.decode(json) : new JsonDocuments(keys);
     return switch (format) {
@@ -53,6 +58,10 @@ public record ReadOptions(
         yield new LineRows(new LineReader(text, maxRowBytes), this, decoder);
       }
     };
+  }
+
+  byte[] readKey(String text, Notation others) throws BadRowException {
+    return hasTuples ? TupleKeys.read(text, others) : others.read(text.getBytes(UTF_8));
   }
 
   /** True if cells are quoted as in CSV. */

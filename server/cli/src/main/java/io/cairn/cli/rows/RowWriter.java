@@ -9,6 +9,7 @@ import java.util.HexFormat;
 import java.util.List;
 import org.apache.commons.csv.CSVFormat;
 import org.apache.commons.csv.QuoteMode;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes the rows of {@code cairn export} as TSV, CSV or JSON Lines. An import must read the same
@@ -26,6 +27,7 @@ public final class RowWriter {
 
   private final RowFormat format;
   private final Notation notation;
+  private final boolean hasTuples;
   private final boolean escapesFormulas;
   private final OutputStream out;
   private final CSVFormat csv;
@@ -34,18 +36,21 @@ public final class RowWriter {
   private long markedRows;
 
   /**
+   * @param hasTuples true to write keys that are tuples as such
    * @param delimiter for CSV
    * @param escapesFormulas true to escape cells that a spreadsheet would evaluate as formulas
    */
   public RowWriter(
       RowFormat format,
       Notation notation,
+      boolean hasTuples,
       char delimiter,
       boolean escapesFormulas,
       OutputStream out) {
     this.escapesFormulas = escapesFormulas;
     this.format = format;
     this.notation = notation;
+    this.hasTuples = hasTuples;
     this.out = out;
     this.csv = CSVFormat.RFC4180.builder().setDelimiter(delimiter).setRecordSeparator('\n').get();
     this.quotedCsv = csv.builder().setQuoteMode(QuoteMode.ALL).get();
@@ -59,7 +64,7 @@ public final class RowWriter {
     switch (format) {
       case TSV -> writeTsv(row, isLast);
       case CSV -> writeCsv(row, isLast);
-      case JSONL -> print(JsonLinesCodec.encode(row) + "\n");
+      case JSONL -> print(JsonLinesCodec.encode(row, hasTuples) + "\n");
       case LINES -> throw new UnsupportedOperationException("lines hold no values");
     }
     rows++;
@@ -67,7 +72,7 @@ public final class RowWriter {
 
   private void writeTsv(Row row, boolean isLast) throws IOException {
     Notation cells = notation == Notation.PLAIN ? Notation.ESCAPED : notation;
-    String key = cells.text(row.key());
+    String key = keyText(row.key(), cells);
     String value = cells.text(row.value());
     if (escapesFormula(key, value)) {
       key = Formulas.escape(key);
@@ -77,6 +82,21 @@ public final class RowWriter {
       key = escapeFirst(key);
     }
     print(key + "\t" + (TableStart.hasDoubledQuotes(value) ? escapeFirst(value) : value) + "\n");
+  }
+
+  private String keyText(byte[] key, Notation others) {
+    String tuple = tupleOrNull(key);
+    if (tuple != null) {
+      return tuple;
+    }
+    String text = others.text(key);
+    return hasTuples && others == Notation.ESCAPED ? TupleKeys.unlikeTuple(text) : text;
+  }
+
+  /** A tuple with a formula in it is written as bytes, because its text has no such escapes. */
+  private @Nullable String tupleOrNull(byte[] key) {
+    String tuple = hasTuples ? TupleKeys.textOrNull(key) : null;
+    return tuple != null && escapesFormulas && Formulas.isFormula(tuple) ? null : tuple;
   }
 
   private boolean escapesFormula(String key, String value) {
@@ -90,11 +110,11 @@ public final class RowWriter {
   }
 
   private void writeCsv(Row row, boolean isLast) throws IOException {
-    List<String> cells = List.of(notation.text(row.key()), notation.text(row.value()));
+    List<String> cells = List.of(keyText(row.key(), notation), notation.text(row.value()));
     if (escapesFormula(cells.get(0), cells.get(1))
-        || (notation == Notation.PLAIN && !(isPlain(row.key()) && isPlain(row.value())))
+        || (notation == Notation.PLAIN && !(isPlainKey(row.key()) && isPlain(row.value())))
         || looksLikeNoRow(cells.get(0), cells.get(1), isLast)) {
-      String key = Notation.ESCAPED.text(row.key());
+      String key = keyText(row.key(), Notation.ESCAPED);
       cells =
           List.of(
               isSep(key) ? escapeFirst(key) : key,
@@ -113,6 +133,11 @@ public final class RowWriter {
     StringBuilder line = new StringBuilder();
     (quoted ? quotedCsv : csv).printRecord(line, cells.toArray());
     print(line.toString());
+  }
+
+  private boolean isPlainKey(byte[] key) {
+    return tupleOrNull(key) != null
+        || (isPlain(key) && !(hasTuples && TupleKeys.isMeant(Notation.PLAIN.text(key))));
   }
 
   /** True if CSV can hold the bytes as they are. */

@@ -79,7 +79,7 @@ final class TableDocuments implements RowReader {
     if (TOTAL.matcher(key).matches()) {
       notes.accept("Line " + number() + " looks like a total, but is taken as a row.");
     }
-    return new Row(keys.keyOf(key, number()), document.getBytes(UTF_8));
+    return new Row(keys.keyOf(key, false, number()), document.getBytes(UTF_8));
   }
 
   /** The rows below a header in another order would get the wrong names. */

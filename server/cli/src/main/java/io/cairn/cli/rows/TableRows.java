@@ -34,6 +34,7 @@ final class TableRows implements RowReader {
 
   private List<String> header = List.of();
   private boolean hasTitle;
+  private boolean hasPointedToTuples;
 
   /** True from a byte order mark, where another file was appended, to that file's first row. */
   private boolean isAtJoin;
@@ -279,10 +280,18 @@ final class TableRows implements RowReader {
         throw new BadRowException(tooManyCells());
       }
     }
+    pointToTuples(row.get(keyColumn));
     Notation notation = marked ? Notation.ESCAPED : options.cellNotation();
     return new Row(
-        notation.read(row.get(keyColumn).getBytes(UTF_8)),
+        options.readKey(row.get(keyColumn), notation),
         notation.read(row.get(valueColumn).getBytes(UTF_8)));
+  }
+
+  private void pointToTuples(String key) {
+    if (!hasPointedToTuples && !options.hasTuples() && TupleKeys.isTuple(key)) {
+      hasPointedToTuples = true;
+      notes.accept("The key in line " + number() + " is read as text; tuples need --tuple.");
+    }
   }
 
   private String noDelimiter(String line) {

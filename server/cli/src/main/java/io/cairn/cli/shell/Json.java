@@ -45,18 +45,22 @@ public final class Json {
   }
 
   /** Returns a key with its value, version and time of change. */
-  public static String entry(byte[] key, VersionedValue value) {
-    return entry(key, value, 0);
+  public static String entry(byte[] key, VersionedValue value, BytesOption notation) {
+    return entry(key, value, 0, notation);
   }
 
-  /** Like {@link #entry(byte[], VersionedValue)}, for an entry that may have waited in a buffer. */
-  public static String entry(ScanEntry entry) {
-    return entry(entry.key(), entry.value(), entry.expiresMillis());
+  /**
+   * Like {@link #entry(byte[], VersionedValue, BytesOption)}, for an entry that may have waited in
+   * a buffer.
+   */
+  public static String entry(ScanEntry entry, BytesOption notation) {
+    return entry(entry.key(), entry.value(), entry.expiresMillis(), notation);
   }
 
-  private static String entry(byte[] key, VersionedValue value, long expiresMillis) {
+  private static String entry(
+      byte[] key, VersionedValue value, long expiresMillis, BytesOption notation) {
     return object(json -> {
-      JsonLinesCodec.writeBytes(json, "key", key);
+      JsonLinesCodec.writeKey(json, "key", key, notation.hasTuples());
       JsonLinesCodec.writeBytes(json, "value", value.value());
       json.name("version").value(value.version());
       JsonLinesCodec.writeExpiry(json, expiresMillis, value.ttlMillis());

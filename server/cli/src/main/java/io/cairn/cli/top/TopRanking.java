@@ -1,7 +1,8 @@
 package io.cairn.cli.top;
 
 import com.google.protobuf.ByteString;
-import io.cairn.cli.rows.Notation;
+import io.cairn.cli.rows.TupleKeys;
+import io.cairn.client.Tuple;
 import io.cairn.v1.SampledCall;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -10,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -62,12 +64,7 @@ final class TopRanking {
     for (SampledCall call : sample) {
       ByteString key = call.getKey();
       add(Kind.KEY, new Name(escaped(key), call.hasCutKeyCrc(), call.getCutKeyCrc()), call);
-      for (int i = 0, found = 0; i < key.size() && found < MAX_PREFIXES_OF_A_KEY; i++) {
-        if (delimiters.indexOf(key.byteAt(i) & 0xff) >= 0) {
-          found++;
-          add(Kind.PREFIX, new Name(escaped(key.substring(0, i + 1))), call);
-        }
-      }
+      prefixes(key, delimiters).forEach(prefix -> add(Kind.PREFIX, new Name(prefix), call));
       String connection =
           call.getUser().isEmpty()
               ? call.getAddress()
@@ -77,8 +74,23 @@ final class TopRanking {
     }
   }
 
+  /** Returns the first parts of a tuple; of any other key, the text up to each delimiter. */
+  private static Stream<String> prefixes(ByteString key, String delimiters) {
+    Tuple tuple = Tuple.unpackOrNull(key.toByteArray());
+    Stream<String> all =
+        tuple != null
+            ? IntStream.range(1, tuple.size())
+                .mapToObj(
+                    parts -> Tuple.of(IntStream.range(0, parts).mapToObj(tuple::get).toArray()))
+                .map(Tuple::toString)
+            : IntStream.range(0, key.size())
+                .filter(i -> delimiters.indexOf(key.byteAt(i) & 0xff) >= 0)
+                .mapToObj(i -> escaped(key.substring(0, i + 1)));
+    return all.limit(MAX_PREFIXES_OF_A_KEY);
+  }
+
   private static String escaped(ByteString key) {
-    return Notation.ESCAPED.text(key.toByteArray());
+    return TupleKeys.forPeople(key.toByteArray());
   }
 
   private static String withoutPort(String connection) {

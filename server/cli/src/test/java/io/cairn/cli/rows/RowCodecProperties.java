@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.cairn.api.StrictUtf8;
+import io.cairn.client.Tuple;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import net.jqwik.api.Arbitraries;
@@ -20,11 +21,14 @@ class RowCodecProperties {
       @ForAll("rows") List<Row> rows,
       @ForAll("exported") RowFormat format,
       @ForAll Notation notation,
+      @ForAll boolean hasTuples,
       @ForAll boolean escapesFormulas)
       throws Exception {
-    byte[] file = TestFiles.write(format, notation, escapesFormulas, rows);
+    byte[] file = TestFiles.write(format, notation, hasTuples, escapesFormulas, rows);
 
-    assertThat(TestFiles.read(format, notation, file)).usingRecursiveComparison().isEqualTo(rows);
+    assertThat(TestFiles.read(format, notation, hasTuples, file))
+        .usingRecursiveComparison()
+        .isEqualTo(rows);
   }
 
   @Provide
@@ -56,10 +60,25 @@ class RowCodecProperties {
 
   @Provide
   Arbitrary<List<Row>> rows() {
-    return Combinators.combine(bytes().filter(key -> key.length > 0), bytes())
+    return Combinators.combine(
+            Arbitraries.oneOf(bytes(), tuples()).filter(key -> key.length > 0), bytes())
         .as(Row::new)
         .list()
         .ofMaxSize(8);
+  }
+
+  /** Returns tuples, and text that looks like one. */
+  private static Arbitrary<byte[]> tuples() {
+    Arbitrary<Object> texts = bytes().map(text -> new String(text, StandardCharsets.UTF_8));
+    Arbitrary<Tuple> tuples =
+        Arbitraries.<Object>oneOf(
+                texts, bytes(), Arbitraries.longs(), Arbitraries.of(",=1", ";\"=", ")"))
+            .list()
+            .ofMaxSize(3)
+            .map(parts -> Tuple.of(parts.toArray()));
+    return Arbitraries.oneOf(
+        tuples.map(Tuple::pack),
+        tuples.map(tuple -> tuple.toString().getBytes(StandardCharsets.UTF_8)));
   }
 
   /** Returns text, control characters, escapes, and bytes that are not text. */

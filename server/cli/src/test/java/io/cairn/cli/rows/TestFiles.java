@@ -14,13 +14,18 @@ public final class TestFiles {
 
   public static byte[] write(RowFormat format, Notation notation, List<Row> rows)
       throws IOException {
-    return write(format, notation, false, rows);
+    return write(format, notation, false, false, rows);
   }
 
-  static byte[] write(RowFormat format, Notation notation, boolean escapesFormulas, List<Row> rows)
+  static byte[] write(
+      RowFormat format,
+      Notation notation,
+      boolean hasTuples,
+      boolean escapesFormulas,
+      List<Row> rows)
       throws IOException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    RowWriter writer = new RowWriter(format, notation, ',', escapesFormulas, out);
+    RowWriter writer = new RowWriter(format, notation, hasTuples, ',', escapesFormulas, out);
     for (int i = 0; i < rows.size(); i++) {
       writer.write(rows.get(i), i == rows.size() - 1);
     }
@@ -28,13 +33,23 @@ public final class TestFiles {
   }
 
   static RowReader open(RowFormat format, Notation notation, InputStream file) throws IOException {
-    return new ReadOptions(format, notation, null, null, null, List.of(), 100_000, null)
+    return open(format, notation, false, file);
+  }
+
+  private static RowReader open(
+      RowFormat format, Notation notation, boolean hasTuples, InputStream file) throws IOException {
+    return new ReadOptions(format, notation, hasTuples, null, null, null, List.of(), 100_000, null)
         .open(RowInput.open(file, null), note -> {});
   }
 
   static List<Row> read(RowFormat format, Notation notation, byte[] file)
       throws IOException, BadRowException {
-    RowReader reader = open(format, notation, new ByteArrayInputStream(file));
+    return read(format, notation, false, file);
+  }
+
+  static List<Row> read(RowFormat format, Notation notation, boolean hasTuples, byte[] file)
+      throws IOException, BadRowException {
+    RowReader reader = open(format, notation, hasTuples, new ByteArrayInputStream(file));
     List<Row> rows = new ArrayList<>();
     for (Row row = reader.nextOrNull(); row != null; row = reader.nextOrNull()) {
       rows.add(row);

@@ -146,6 +146,16 @@ class TopTest {
   }
 
   @Test
+  void thePrefixesOfATupleAreItsFirstParts() {
+    TopRanking ranking =
+        new TopRanking(
+            List.of(call("\2a/b\0\25\7", 5, 5).build(), call("\2a/b\0\25\10", 4, 4).build()), "/");
+
+    assertThat(names(ranking, Kind.KEY, 5)).containsExactly("(\"a/b\", 7)", "(\"a/b\", 8)");
+    assertThat(names(ranking, Kind.PREFIX, 5)).containsExactly("(\"a/b\")");
+  }
+
+  @Test
   void keysStayText() {
     ClusterSample sample =
         sampleOf(
