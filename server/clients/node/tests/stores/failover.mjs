@@ -5,8 +5,8 @@ import { Browser, serve } from './application.mjs';
 
 export default {
   async 'sessions and logouts survive a split and the loss of the leader'(client) {
-    await using a = await serve(client, 'counters/');
-    await using b = await serve(client, 'counters/');
+    await using a = await serve(client, 'sessions/');
+    await using b = await serve(client, 'sessions/');
     const keyv = new Keyv(new CairnKeyvStore(client));
     let rounds = 0;
     let stopped = false;
@@ -33,7 +33,7 @@ export default {
       }
     });
     const progress = (goal = rounds + 24) => until(() => rounds > goal);
-    for (const fault of ['split_counters', 'kill_first_node']) {
+    for (const fault of ['split_sessions', 'kill_first_node']) {
       await progress();
       await ask(fault);
     }
