@@ -6,7 +6,16 @@ from collections.abc import Iterator
 from pathlib import Path
 
 PACKAGE = Path(__file__).resolve().parent.parent / "python/src/cairn_client"
-ALIASES = {"ChangeType", "Data", "Duration", "Outcome", "ReadLevel", "ScanLevel", "WriteLevel"}
+ALIASES = {
+    "ChangeType",
+    "Data",
+    "Duration",
+    "Key",
+    "Outcome",
+    "ReadLevel",
+    "ScanLevel",
+    "WriteLevel",
+}
 PROTOCOLS = {"__enter__", "__exit__", "__iter__", "__next__"}
 PROTOCOLS |= {"__aenter__", "__aexit__", "__aiter__", "__anext__"}
 FUNCTIONS = (ast.FunctionDef, ast.AsyncFunctionDef)
@@ -24,7 +33,7 @@ def promises(node: ast.stmt, owner: str = "") -> Iterator[str]:
         yield f"{owner}{text(node.target)}: {text(node.annotation)}"
     elif isinstance(node, FUNCTIONS) and (node.name in PROTOCOLS or node.name[0] != "_"):
         positional = ast.arguments([], node.args.args, None, [], [], None, node.args.defaults)
-        call = "" if node.decorator_list else f"({text(positional)})"
+        call = "" if "property" in map(text, node.decorator_list) else f"({text(positional)})"
         awaited = "async " if isinstance(node, ast.AsyncFunctionDef) else ""
         yield f"{owner}{node.name}{call}: {awaited}{text(node.returns)}"
         for option, default in zip(node.args.kwonlyargs, node.args.kw_defaults, strict=True):

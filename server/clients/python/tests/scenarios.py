@@ -10,7 +10,7 @@ from datetime import timedelta
 from pathlib import Path
 from unittest import mock
 
-from cairn_client import CairnError
+from cairn_client import CairnError, pack_tuple
 from support import (
     ENDPOINTS,
     FILES,
@@ -123,6 +123,12 @@ def bad_arguments():
     fails(ValueError, lambda: store.put(A, "2", if_present=True, if_value="1"))
     fails(ValueError, lambda: store.increment(A, 2**63))
     fails(ValueError, lambda: store.scan(P, limit=-1))
+    fails(TypeError, lambda: store.scan(P, after=1))
+    fails(TypeError, lambda: store.scan(P, reverse="no"))
+    fails(TypeError, lambda: store.put([P, 1], "2"))
+    fails(TypeError, lambda: store.put(A, (P, 1)))
+    fails(ValueError, lambda: store.transact(lambda tx: (tx.delete(A), tx.clear(""))))
+    fails(ValueError, lambda: store.clear(()))
     fails(ValueError, lambda: store.clear(""))
     fails(ValueError, lambda: store.clear(start=A))
     fails(ValueError, lambda: store.clear(P, end=Z))
@@ -193,6 +199,22 @@ def scans():
     assert names(store.keys(start=B, end=Z)) == "bn"
     assert names(store.keys(P, limit=0)) == names(store.keys(start=A, end=A)) == ""
     assert next(store.scan(P)).value == "1"
+    assert repeated(lambda: names(store.keys(P, after=B, level="one_moment"))) == "nz"
+    assert names(store.keys(P, after=None, limit=1)) == "a"
+
+    scores = [(P, "score", points) for points in (-1, 9, 10, 255)]
+    with store.watch((P,)) as watch:
+        store.put_all(dict.fromkeys(scores, "ada"))
+        assert next(watch).key in scores and store.get_entry(scores[3]).key == scores[3]
+        best = store.scan((P, "score"), reverse=True, after=scores[3], limit=2)
+        assert [(each.key[2], each.value) for each in best] == [(10, "ada"), (9, "ada")]
+        pairs = store.binary.transact(lambda tx: tx.scan(start=scores[1], end=scores[2]))
+        assert pairs == [(scores[1], b"ada")]
+        store.clear((P, "score"))
+        cleared = next(change for change in watch if change.type == "range_delete")
+        assert cleared.key == (P, "score") and cleared.affects(scores[0])
+    store.put(pack_tuple((P,)) + b"text", "")
+    fails("NOT_A_TUPLE", lambda: list(store.keys((P,))))
 
 
 def clear():
@@ -224,6 +246,7 @@ def transactions():
             store.put(A, "8")
             raise LookupError(tx.get(Z))
         tx.put(B, "never")
+        tx.clear(Z)
         raise ArithmeticError
 
     fill("bz")
@@ -260,6 +283,7 @@ def transaction_scans():
     longest = A.ljust(64 << 10, "x")
     store.put(longest, "1")
     assert store.get(longest, level="session") == "1"
+    assert store.transact(lambda tx: tx.scan(P, after=longest, limit=1))[0][0] == P + "c"
     # A node accepts only 16 ranges.
     assert store.transact(lambda tx: [tx.scan(P, limit=1) for _ in range(17)])[0][0][0] == longest
 
@@ -271,6 +295,17 @@ def contention():
 
     parallel(8, lambda _: store.transact(move))
     assert (store.get(A), store.get(Z)) == ("-8", "8")
+
+    def take_job(tx):
+        runs.append(None)
+        [(key, _)] = tx.scan(B, limit=1)
+        tx.delete(key)
+        return key
+
+    jobs, runs = {f"{B}{number}": "" for number in range(48)}, []
+    store.put_all(jobs)
+    assert set(parallel(len(jobs), lambda _: store.transact(take_job))) == jobs.keys()
+    assert len(runs) <= 3 * len(jobs), len(runs)
 
 
 def watches():

@@ -8,21 +8,42 @@ import threading
 from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
 
-from cairn_client import PutAllError
+from cairn_client import PutAllError, pack_tuple, unpack_tuple
 from interfaces import IS_ASYNCIO, _call
 from support import P, connect, fails
 
 TABLE = json.loads(Path(os.environ["TABLE"]).read_text())
+TUPLES = json.loads(Path(os.environ["TABLE"]).with_name("tuples.json").read_text("utf-8"))
 FILL = [f"~{number}=" for number in range(5000)]
 NO_PAIRS = {"NULL": None, "TEXT": "ab", "TRIPLE": (P, "1", "2"), "RECORD": {P: "a", "value": "1"}}
 VALUES = {"NULL": None, "LARGE": bytes((1 << 20) + 1)}
 
 
 def run_table(store):
-    for part, play in (("bulk", bulk), ("transactions", transaction)):
+    for part, play in (("bulk", bulk), ("transactions", transaction), ("scans", scan)):
         for row in TABLE[part]:
             store.clear(P)
             play(store, row)
+    tuples(store)
+
+
+def tuples(store):
+    def part(described):
+        [(kind, text)] = described.items()
+        return {"text": str, "bytes": bytes.fromhex, "int": int}[kind](text)
+
+    ordered = [tuple(map(part, row["parts"])) for row in TUPLES["tuples"]]
+    for parts, row in zip(ordered, TUPLES["tuples"], strict=True):
+        assert pack_tuple(parts).hex() == row["packed"], row
+        assert unpack_tuple(bytes.fromhex(row["packed"])) == parts, row
+    for row in TUPLES["notTuples"]:
+        fails(ValueError, lambda row=row: unpack_tuple(bytes.fromhex(row["packed"])))
+    for bad in [*map(part, TUPLES["notParts"]), None, 1.5, True, ("a",), ["a"]]:
+        assert ending(lambda bad=bad: store.put((P, bad), ""))[0] == "refused", bad
+    store.put_all(((P, *parts), "") for parts in reversed(ordered))
+    for prefix in ordered:
+        expected = [(P, *parts) for parts in ordered if parts[: len(prefix)] == prefix]
+        assert list(store.keys((P, *prefix), limit=1000)) == expected, prefix
 
 
 def stored(store):
@@ -76,6 +97,31 @@ def put_all(words, reuses):
     closing = []
     with connect() as own:
         own.put_all(entries())
+
+
+def scan(store, row):
+    def work(tx):
+        for step in row.get("own", "").split():
+            write, _, key = step.partition(":")
+            getattr(tx, write)(P + key, *["2"] * (write == "put"))
+        pairs = tx.scan(**options)
+        assert tx.multi_get(keys) == [tx.get(key) for key in keys]
+        return pairs, {key: value for key in keys if (value := tx.get(key))}
+
+    keys = [P + key for key in ("a", "b1", "b2", "b3", "n", "z")]
+    store.put_all(dict.fromkeys(keys, "1"))
+    options = {name: P + row[name] for name in ("prefix", "start", "end", "after") if name in row}
+    options |= {name: row[name] for name in ("limit", "reverse") if name in row}
+    expected = [P + key for key in row["found"].split()]
+    pairs, seen = store.transact(work)
+    assert pairs == [(key, store.get(key)) for key in expected], (row, pairs)
+    assert [seen.get(key) for key in keys] == store.multi_get(keys), (row, seen)
+    if "own" in row:
+        assert stored(store) == row["stored"], row
+        return
+    for each in (options, {"limit": 1000} | options):  # as a stream, and in pages
+        assert [entry.key for entry in store.scan(**each)] == expected, row
+        assert list(store.keys(**each)) == expected, row
 
 
 def transaction(store, row):

@@ -6,6 +6,7 @@
 from ._blocking import Client, Lock, Transaction, Watch, connect
 from ._client import Entry
 from ._errors import CairnError, PutAllError
+from ._tuples import pack_tuple, unpack_tuple
 from ._watch import Change
 
 __all__ = [
@@ -18,4 +19,6 @@ __all__ = [
     "Transaction",
     "Watch",
     "connect",
+    "pack_tuple",
+    "unpack_tuple",
 ]

@@ -2,15 +2,17 @@
 
 import enum
 import math
-from collections.abc import Iterable, Iterator, Mapping, Set
+from collections.abc import Callable, Iterable, Iterator, Mapping, Set
 from datetime import timedelta
-from typing import Any, Final, Literal, TypeVar
+from typing import TYPE_CHECKING, Any, Final, Generic, Literal, TypeVar
 
 from . import _wire as wire
 from ._errors import CairnError
+from ._tuples import KeyTuple, leading_parts, pack_tuple
 
 T = TypeVar("T", str, bytes)
 Data = str | bytes | bytearray | memoryview
+Key = Data | KeyTuple
 Duration = float | timedelta
 WriteLevel = Literal["strong", "eventual"]
 ReadLevel = Literal["strong", "eventual", "session"]
@@ -21,6 +23,30 @@ WRITE_LEVELS = {"strong": STRONG, "eventual": EVENTUAL}
 READ_LEVELS = {**WRITE_LEVELS, "session": SESSION}
 SCAN_LEVELS = {**READ_LEVELS, "one_moment": ONE_MOMENT}
 MAX_SECONDS = 100 * 365 * 86400
+
+
+if TYPE_CHECKING:  # for overloads; at run time this would need Python 3.11
+    from typing_extensions import TypedDict
+
+    K = TypeVar("K")
+
+    class Bounds(TypedDict, Generic[K], total=False):
+        start: K
+        end: K
+
+    class PageOptions(Bounds[K], total=False):
+        after: K | None
+        limit: int | None
+        reverse: bool
+
+    class ScanOptions(PageOptions[K], total=False):
+        level: ScanLevel
+        timeout: Duration | None
+
+    class WatchOptions(Bounds[K], total=False):
+        snapshot: bool
+        cursor: bytes | None
+        timeout: Duration | None
 
 
 class Unset(enum.Enum):
@@ -40,10 +66,25 @@ def encode(data: Data, name: str) -> bytes:
     raise TypeError(f"{name} must be str or bytes, not {type(data).__name__}")
 
 
-def encode_keys(keys: Iterable[Data]) -> list[bytes]:
+def encode_key(key: Key, name: str = "key") -> bytes:
+    if isinstance(key, str):
+        return key.encode()
+    if isinstance(key, bytes | bytearray | memoryview):
+        return bytes(key)
+    if isinstance(key, tuple):
+        return pack_tuple(key)
+    raise TypeError(f"{name} must be str, bytes or a tuple, not {type(key).__name__}")
+
+
+def encode_after(after: Key | None) -> bytes:
+    """None stands for the first page, so that a loop over pages needs no special case."""
+    return b"" if after is None else encode_key(after, "after")
+
+
+def encode_keys(keys: Iterable[Key]) -> list[bytes]:
     if isinstance(keys, Data):
         raise TypeError("keys must be a collection of keys, not one key")
-    return [encode(key, "key") for key in keys]
+    return [key.encode() if type(key) is str else encode_key(key) for key in keys]
 
 
 def encode_pairs(entries: Iterable[Any]) -> Iterator[tuple[bytes, bytes]]:
@@ -52,10 +93,10 @@ def encode_pairs(entries: Iterable[Any]) -> Iterator[tuple[bytes, bytes]]:
         raise TypeError(f"{expected} {type(entries).__name__}")
     for pair in entries.items() if isinstance(entries, Mapping) else entries:
         # These would unpack: into two characters, two field names, or in any order.
-        if isinstance(pair, Data | Mapping | Set):
+        if type(pair) is not tuple and isinstance(pair, Data | Mapping | Set):
             raise TypeError(f"{expected} {type(pair).__name__} as a pair")
         key, value = pair
-        yield encode(key, "key"), encode(value, "value")
+        yield encode_key(key), encode(value, "value")
 
 
 def as_text(data: bytes, errors: str = "strict") -> str:
@@ -67,6 +108,18 @@ def as_text(data: bytes, errors: str = "strict") -> str:
 
 def as_bytes(data: bytes, errors: str = "strict") -> bytes:
     return data
+
+
+def as_tuple(data: bytes, errors: str = "strict") -> KeyTuple:
+    parts, rest = leading_parts(data)
+    if rest and errors == "strict":
+        raise CairnError("NOT_A_TUPLE", f"The key {data[:100]!r} is not a tuple: ask with bytes.")
+    return parts
+
+
+def key_decoder(decode: Callable[..., T], *given: Key | None) -> Callable[..., Any]:
+    """A call that names its keys with tuples returns them as tuples."""
+    return as_tuple if any(isinstance(each, tuple) for each in given) else decode
 
 
 def consistency(level: str, allowed: dict[str, int]) -> int:
@@ -81,6 +134,12 @@ def integer(number: int, name: str, least: int = -(2**63)) -> int:
     if not least <= number < 2**63:
         raise ValueError(f"{name} must be between {least} and 2**63 - 1, not {number}")
     return number
+
+
+def flag(value: bool, name: str) -> bool:
+    if value not in (True, False, None):
+        raise TypeError(f"{name} must be bool, not {type(value).__name__}")
+    return bool(value)
 
 
 def seconds(duration: Duration, name: str, *, may_be_zero: bool = False) -> float:

@@ -5,11 +5,11 @@ from __future__ import annotations
 import sys
 import threading
 import weakref
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from typing import Generic
+from collections.abc import Callable, Coroutine, Iterable, Iterator, Sequence
+from typing import TYPE_CHECKING, Any, Generic, overload
 
 from . import _client, _transaction, _watch
-from ._arguments import UNSET, Data, Duration, ReadLevel, ScanLevel, T, Unset, WriteLevel
+from ._arguments import UNSET, Data, Duration, Key, ReadLevel, ScanLevel, T, Unset, WriteLevel
 from ._client import Entries, Entry
 from ._lock import Lease
 from ._operations import Handle
@@ -19,7 +19,13 @@ from ._settings import Credentials, File
 from ._threads import Threads, run
 from ._to_thread import Recipient
 from ._transaction import Result
+from ._tuples import KeyTuple
 from ._watch import Change
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+    from ._arguments import PageOptions, ScanOptions, WatchOptions
 
 
 def connect(
@@ -46,8 +52,8 @@ def connect(
 class Client(Generic[T]):
     """A client of one cluster; get it from `connect`. Thread-safe.
 
-    Keys and values may be given as text or bytes, and durations as seconds or a timedelta. A call's
-    `timeout` replaces that of the client.
+    Keys and values may be given as text or bytes, keys also as tuples, and durations as seconds or
+    a timedelta. A call's `timeout` replaces that of the client.
     """
 
     def __init__(self, client: _client.Client[T]) -> None:
@@ -59,31 +65,31 @@ class Client(Generic[T]):
         return Client(self._client.binary)
 
     def get(
-        self, key: Data, *, level: ReadLevel = "strong", timeout: Duration | None = None
+        self, key: Key, *, level: ReadLevel = "strong", timeout: Duration | None = None
     ) -> T | None:
         """Returns the key's value, or None if the key does not exist."""
         return run(self._client.get(key, level=level, timeout=timeout))
 
     def get_entry(
-        self, key: Data, *, level: ReadLevel = "strong", timeout: Duration | None = None
+        self, key: Key, *, level: ReadLevel = "strong", timeout: Duration | None = None
     ) -> Entry[T] | None:
         """Like `get`, but with the version and the time to live."""
         return run(self._client.get_entry(key, level=level, timeout=timeout))
 
     def multi_get(
-        self, keys: Iterable[Data], *, level: ReadLevel = "strong", timeout: Duration | None = None
+        self, keys: Iterable[Key], *, level: ReadLevel = "strong", timeout: Duration | None = None
     ) -> list[T | None]:
         """Returns the keys' values in their order, with None for a key that does not exist."""
         return run(self._client.multi_get(keys, level=level, timeout=timeout))
 
     def exists(
-        self, key: Data, *, level: ReadLevel = "strong", timeout: Duration | None = None
+        self, key: Key, *, level: ReadLevel = "strong", timeout: Duration | None = None
     ) -> bool:
         return run(self._client.exists(key, level=level, timeout=timeout))
 
     def put(
         self,
-        key: Data,
+        key: Key,
         value: Data,
         *,
         ttl: Duration | None = None,
@@ -132,7 +138,7 @@ class Client(Generic[T]):
 
     def delete(
         self,
-        key: Data,
+        key: Key,
         *,
         if_present: bool = False,
         if_version: int | Unset = UNSET,
@@ -154,7 +160,7 @@ class Client(Generic[T]):
 
     def increment(
         self,
-        key: Data,
+        key: Key,
         delta: int = 1,
         *,
         ttl: Duration | None = None,
@@ -165,7 +171,7 @@ class Client(Generic[T]):
 
     def set_expiry(
         self,
-        key: Data,
+        key: Key,
         ttl: Duration,
         *,
         if_version: int | Unset = UNSET,
@@ -181,7 +187,7 @@ class Client(Generic[T]):
 
     def remove_expiry(
         self,
-        key: Data,
+        key: Key,
         *,
         if_version: int | Unset = UNSET,
         if_value: Data | Unset = UNSET,
@@ -194,23 +200,37 @@ class Client(Generic[T]):
             )
         )
 
+    @overload
+    def scan(
+        self, prefix: Data = "", **options: Unpack[ScanOptions[Data]]
+    ) -> Iterator[Entry[T]]: ...
+    @overload
+    def scan(
+        self, prefix: KeyTuple = (), **options: Unpack[ScanOptions[KeyTuple]]
+    ) -> Iterator[Entry[Any]]: ...
     def scan(
         self,
-        prefix: Data = "",
+        prefix: Key = "",
         *,
-        start: Data = "",
-        end: Data = "",
+        start: Key = "",
+        end: Key = "",
+        after: Key | None = None,
         limit: int | None = None,
         reverse: bool = False,
         level: ScanLevel = "strong",
         timeout: Duration | None = None,
-    ) -> Iterator[Entry[T]]:
-        """Streams the entries with a prefix, or from `start` up to but excluding `end`."""
+    ) -> Iterator[Entry[Any]]:
+        """Streams the entries with a prefix, or from `start` up to but excluding `end`.
+
+        For the next page, pass the last key as `after`. Tuples as bounds yield tuples as keys.
+        """
+        scan: Callable[..., Scan[Entry[Any]]] = self._client.scan
         return _iterate(
-            self._client.scan(
+            scan(
                 prefix,
                 start=start,
                 end=end,
+                after=after,
                 limit=limit,
                 reverse=reverse,
                 level=level,
@@ -218,23 +238,32 @@ class Client(Generic[T]):
             )
         )
 
+    @overload
+    def keys(self, prefix: Data = "", **options: Unpack[ScanOptions[Data]]) -> Iterator[T]: ...
+    @overload
+    def keys(
+        self, prefix: KeyTuple = (), **options: Unpack[ScanOptions[KeyTuple]]
+    ) -> Iterator[KeyTuple]: ...
     def keys(
         self,
-        prefix: Data = "",
+        prefix: Key = "",
         *,
-        start: Data = "",
-        end: Data = "",
+        start: Key = "",
+        end: Key = "",
+        after: Key | None = None,
         limit: int | None = None,
         reverse: bool = False,
         level: ScanLevel = "strong",
         timeout: Duration | None = None,
-    ) -> Iterator[T]:
+    ) -> Iterator[Any]:
         """Like `scan`, but transfers only the keys."""
+        keys: Callable[..., Scan[Any]] = self._client.keys
         return _iterate(
-            self._client.keys(
+            keys(
                 prefix,
                 start=start,
                 end=end,
+                after=after,
                 limit=limit,
                 reverse=reverse,
                 level=level,
@@ -244,10 +273,10 @@ class Client(Generic[T]):
 
     def clear(
         self,
-        prefix: Data = "",
+        prefix: Key = "",
         *,
-        start: Data = "",
-        end: Data = "",
+        start: Key = "",
+        end: Key = "",
         level: WriteLevel = "strong",
         timeout: Duration | None = None,
     ) -> None:
@@ -285,7 +314,7 @@ class Client(Generic[T]):
         except _Stopped as stopped:
             raise stopped.args[0] from None
 
-    def lock(self, name: Data, *, ttl: Duration = 10, wait: Duration | None = None) -> Lock:
+    def lock(self, name: Key, *, ttl: Duration = 10, wait: Duration | None = None) -> Lock:
         """Waits for a lock. Fails with LOCK_BUSY if another holder still has it after `wait`."""
         recipient = Recipient(sys._getframe().f_back)
         lease = run(self._client._lease(name, ttl, wait, threading.Event(), recipient.is_cancelled))
@@ -294,24 +323,31 @@ class Client(Generic[T]):
         recipient.on_cancellation(lambda: weakref.finalize(lock, lease.abandon))
         return lock
 
+    @overload
+    def watch(self, prefix: Data = "", **options: Unpack[WatchOptions[Data]]) -> Watch[T]: ...
+    @overload
+    def watch(
+        self, prefix: KeyTuple = (), **options: Unpack[WatchOptions[KeyTuple]]
+    ) -> Watch[Any]: ...
     def watch(
         self,
-        prefix: Data = "",
+        prefix: Key = "",
         *,
-        start: Data = "",
-        end: Data = "",
+        start: Key = "",
+        end: Key = "",
         snapshot: bool = False,
         cursor: bytes | None = None,
         timeout: Duration | None = None,
-    ) -> Watch[T]:
+    ) -> Watch[Any]:
         """Returns a watch that has begun, so it misses no later change.
 
         With `snapshot` it first returns the existing entries. A `cursor` continues an earlier
         watch, and takes precedence.
         """
+        watch: Callable[..., _client.Opening[_watch.Watch[Any]]] = self._client.watch
         return Watch(
             run(
-                self._client.watch(
+                watch(
                     prefix, start=start, end=end, snapshot=snapshot, cursor=cursor, timeout=timeout
                 )
             )
@@ -347,40 +383,52 @@ class Transaction(Handle, Generic[T]):
         self._transaction: _transaction.Transaction[T] = transaction
         self._operations = transaction._operations
 
-    def get(self, key: Data) -> T | None:
+    def get(self, key: Key) -> T | None:
         """Returns the key's value, or None if the key does not exist."""
         return run(self._transaction.get(key))
 
-    def exists(self, key: Data) -> bool:
+    def exists(self, key: Key) -> bool:
         return run(self._transaction.exists(key))
 
-    def multi_get(self, keys: Iterable[Data]) -> list[T | None]:
+    def multi_get(self, keys: Iterable[Key]) -> list[T | None]:
         """Like `get` for each key, but with few requests."""
         return run(self._transaction.multi_get(keys))
 
+    @overload
+    def scan(
+        self, prefix: Data = "", **options: Unpack[PageOptions[Data]]
+    ) -> list[tuple[T, T]]: ...
+    @overload
+    def scan(
+        self, prefix: KeyTuple = (), **options: Unpack[PageOptions[KeyTuple]]
+    ) -> list[tuple[KeyTuple, T]]: ...
     def scan(
         self,
-        prefix: Data = "",
+        prefix: Key = "",
         *,
-        start: Data = "",
-        end: Data = "",
+        start: Key = "",
+        end: Key = "",
+        after: Key | None = None,
         limit: int | None = None,
         reverse: bool = False,
-    ) -> list[tuple[T, T]]:
+    ) -> list[tuple[Any, T]]:
         """Returns (key, value) pairs. Changes beyond the last pair of a limit are no conflict."""
-        return run(
-            self._transaction.scan(prefix, start=start, end=end, limit=limit, reverse=reverse)
-        )
+        scan: Callable[..., Coroutine[Any, Any, list[tuple[Any, T]]]] = self._transaction.scan
+        return run(scan(prefix, start=start, end=end, after=after, limit=limit, reverse=reverse))
 
     def put(
-        self, key: Data, value: Data, *, ttl: Duration | None = None, keep_expiry: bool = False
+        self, key: Key, value: Data, *, ttl: Duration | None = None, keep_expiry: bool = False
     ) -> None:
         self._transaction.put(key, value, ttl=ttl, keep_expiry=keep_expiry)
 
-    def delete(self, key: Data) -> None:
+    def delete(self, key: Key) -> None:
         self._transaction.delete(key)
 
-    def increment(self, key: Data, delta: int = 1, *, ttl: Duration | None = None) -> None:
+    def clear(self, prefix: Key = "", *, start: Key = "", end: Key = "") -> None:
+        """Deletes the keys with a prefix, or from `start` up to but excluding `end`."""
+        self._transaction.clear(prefix, start=start, end=end)
+
+    def increment(self, key: Key, delta: int = 1, *, ttl: Duration | None = None) -> None:
         """Adds to a counter without reading it, so concurrent increments do not conflict."""
         self._transaction.increment(key, delta, ttl=ttl)
 

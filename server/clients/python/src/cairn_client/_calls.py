@@ -17,6 +17,8 @@ from ._connection import Connection, R
 from ._errors import CairnError
 from ._nodes import Nodes
 from ._range import Range
+from ._runtime import Runtime
+from ._turns import Turns
 from ._window import ClientTimeout, Window
 
 Write = wire.PutRequest | wire.DeleteRequest | wire.IncrementRequest | wire.SetExpiryRequest
@@ -39,6 +41,7 @@ class Calls:
         self._sequence = itertools.count(1)
         # By kind and level. In an outage one kind of call may hang while the others still work.
         self._windows: dict[tuple[bool, int], Window] = {}
+        self._turns = Turns(nodes.runtime)
         self._loop: object = None
 
     def __del__(self) -> None:
@@ -94,6 +97,17 @@ class Calls:
         keys = Range.through(first, last, self.nodes.limits.max_key_bytes)
         return self._offsets.for_session(keys)
 
+    def turns(self) -> Turns:
+        self._enter()
+        return self._turns
+
+    def _enter(self) -> Runtime:
+        forks.require_usable()
+        runtime = self.nodes.runtime
+        if (loop := runtime.enter()) is not self._loop:  # a closed loop's calls never leave
+            self._loop, self._windows, self._turns = loop, {}, Turns(runtime)
+        return runtime
+
     async def _queue(
         self,
         request: Message,
@@ -102,10 +116,7 @@ class Calls:
         *,
         is_write: bool,
     ) -> R:
-        forks.require_usable()
-        runtime = self.nodes.runtime
-        if (loop := runtime.enter()) is not self._loop:  # a closed loop's calls never leave
-            self._loop, self._windows = loop, {}
+        runtime = self._enter()
         kind = is_write, getattr(request, "consistency", STRONG)
         window = self._windows.get(kind) or self._windows.setdefault(kind, Window(runtime))
         return await window.run(

@@ -8,12 +8,25 @@ import math
 from collections.abc import Awaitable, Callable, Coroutine, Generator, Iterable, Mapping, Sequence
 from contextlib import AbstractAsyncContextManager
 from dataclasses import dataclass
-from typing import Any, Generic, TypeVar
+from typing import TYPE_CHECKING, Any, Generic, TypeVar, overload
 
 from . import _arguments as arguments
 from . import _forks as forks
 from . import _wire as wire
-from ._arguments import UNSET, Data, Duration, ReadLevel, ScanLevel, T, Unset, WriteLevel, encode
+from ._arguments import (
+    UNSET,
+    Data,
+    Duration,
+    Key,
+    ReadLevel,
+    ScanLevel,
+    T,
+    Unset,
+    WriteLevel,
+    encode,
+    encode_key,
+    key_decoder,
+)
 from ._bulk import BulkWrite, multi_get
 from ._calls import Calls
 from ._lock import Lease, Lock, release_all
@@ -24,9 +37,15 @@ from ._scan import Chunk, Chunks, Scan
 from ._settings import Credentials, File, parse_endpoints
 from ._tasks import Tasks
 from ._transaction import Result, Transaction, transact
+from ._tuples import KeyTuple
 from ._watch import Watch
 
-Entries = Mapping[Any, Data] | Iterable[tuple[Data, Data]]
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+    from ._arguments import ScanOptions, WatchOptions
+
+Entries = Mapping[Any, Data] | Iterable[tuple[Key, Data]]
 Resource = TypeVar("Resource", bound=AbstractAsyncContextManager[Any])
 
 
@@ -111,33 +130,33 @@ class Client(Generic[T]):
         return Client(self._calls, self._open_leases, arguments.as_bytes)
 
     async def get(
-        self, key: Data, *, level: ReadLevel = "strong", timeout: Duration | None = None
+        self, key: Key, *, level: ReadLevel = "strong", timeout: Duration | None = None
     ) -> T | None:
         """Returns the key's value, or None if the key does not exist."""
         value = await self._get(key, level, timeout)
         return None if value is None else self._decode(value.data)
 
     async def get_entry(
-        self, key: Data, *, level: ReadLevel = "strong", timeout: Duration | None = None
+        self, key: Key, *, level: ReadLevel = "strong", timeout: Duration | None = None
     ) -> Entry[T] | None:
         """Like `get`, but with the version and the time to live."""
         value = await self._get(key, level, timeout)
-        return None if value is None else self._entry(encode(key, "key"), value)
+        if value is None:
+            return None
+        return self._entry(key_decoder(self._decode, key)(encode_key(key)), value)
 
-    async def _get(
-        self, key: Data, level: ReadLevel, timeout: Duration | None
-    ) -> wire.Value | None:
+    async def _get(self, key: Key, level: ReadLevel, timeout: Duration | None) -> wire.Value | None:
         consistency = arguments.consistency(level, arguments.READ_LEVELS)
-        request = wire.GetRequest(key=encode(key, "key"), consistency=consistency)
+        request = wire.GetRequest(key=encode_key(key), consistency=consistency)
         answer = await self._calls.read(request, wire.GetResponse, self._calls.seconds(timeout))
         return answer.value if answer.HasField("value") else None
 
-    def _entry(self, key: bytes, value: wire.Value) -> Entry[T]:
+    def _entry(self, key: T, value: wire.Value) -> Entry[T]:
         ttl = value.ttl_millis / 1000 or None
-        return Entry(self._decode(key), self._decode(value.data), value.version, ttl)
+        return Entry(key, self._decode(value.data), value.version, ttl)
 
     async def multi_get(
-        self, keys: Iterable[Data], *, level: ReadLevel = "strong", timeout: Duration | None = None
+        self, keys: Iterable[Key], *, level: ReadLevel = "strong", timeout: Duration | None = None
     ) -> list[T | None]:
         """Returns the keys' values in their order, with None for a key that does not exist."""
         consistency = arguments.consistency(level, arguments.READ_LEVELS)
@@ -146,16 +165,16 @@ class Client(Generic[T]):
         return [None if value is None else self._decode(value.data) for value in values]
 
     async def exists(
-        self, key: Data, *, level: ReadLevel = "strong", timeout: Duration | None = None
+        self, key: Key, *, level: ReadLevel = "strong", timeout: Duration | None = None
     ) -> bool:
         consistency = arguments.consistency(level, arguments.READ_LEVELS)
-        request = wire.ExistsRequest(key=encode(key, "key"), consistency=consistency)
+        request = wire.ExistsRequest(key=encode_key(key), consistency=consistency)
         seconds = self._calls.seconds(timeout)
         return (await self._calls.read(request, wire.ExistsResponse, seconds)).exists
 
     async def put(
         self,
-        key: Data,
+        key: Key,
         value: Data,
         *,
         ttl: Duration | None = None,
@@ -172,7 +191,7 @@ class Client(Generic[T]):
         A put replaces the key's expiry. With `keep_expiry`, `ttl` applies only to a new key.
         """
         request = wire.PutRequest(
-            key=encode(key, "key"),
+            key=encode_key(key),
             value=encode(value, "value"),
             consistency=arguments.consistency(level, arguments.WRITE_LEVELS),
             condition=arguments.condition(if_version, if_value, if_present, if_absent),
@@ -202,7 +221,7 @@ class Client(Generic[T]):
 
     async def delete(
         self,
-        key: Data,
+        key: Key,
         *,
         if_present: bool = False,
         if_version: int | Unset = UNSET,
@@ -212,7 +231,7 @@ class Client(Generic[T]):
     ) -> bool:
         """Returns False if the condition did not hold. Use `if_present` to learn if it existed."""
         request = wire.DeleteRequest(
-            key=encode(key, "key"),
+            key=encode_key(key),
             consistency=arguments.consistency(level, arguments.WRITE_LEVELS),
             condition=arguments.condition(if_version, if_value, if_present),
         )
@@ -221,7 +240,7 @@ class Client(Generic[T]):
 
     async def increment(
         self,
-        key: Data,
+        key: Key,
         delta: int = 1,
         *,
         ttl: Duration | None = None,
@@ -229,7 +248,7 @@ class Client(Generic[T]):
     ) -> int:
         """Adds to a counter, and returns the sum. `ttl` applies only if the key is new."""
         request = wire.IncrementRequest(
-            key=encode(key, "key"),
+            key=encode_key(key),
             delta=arguments.integer(delta, "delta"),
             ttl_millis=arguments.ttl_millis(ttl),
         )
@@ -238,7 +257,7 @@ class Client(Generic[T]):
 
     async def set_expiry(
         self,
-        key: Data,
+        key: Key,
         ttl: Duration,
         *,
         if_version: int | Unset = UNSET,
@@ -252,7 +271,7 @@ class Client(Generic[T]):
 
     async def remove_expiry(
         self,
-        key: Data,
+        key: Key,
         *,
         if_version: int | Unset = UNSET,
         if_value: Data | Unset = UNSET,
@@ -262,50 +281,67 @@ class Client(Generic[T]):
         return await self._set_expiry(key, 0, arguments.condition(if_version, if_value), timeout)
 
     async def _set_expiry(
-        self, key: Data, millis: int, condition: wire.Condition | None, timeout: Duration | None
+        self, key: Key, millis: int, condition: wire.Condition | None, timeout: Duration | None
     ) -> bool:
-        request = wire.SetExpiryRequest(
-            key=encode(key, "key"), ttl_millis=millis, condition=condition
-        )
+        request = wire.SetExpiryRequest(key=encode_key(key), ttl_millis=millis, condition=condition)
         seconds = self._calls.seconds(timeout)
         return not (await self._calls.write(request, wire.SetExpiryResponse, seconds)).not_met
 
+    @overload
+    def scan(self, prefix: Data = "", **options: Unpack[ScanOptions[Data]]) -> Scan[Entry[T]]: ...
+    @overload
+    def scan(
+        self, prefix: KeyTuple = (), **options: Unpack[ScanOptions[KeyTuple]]
+    ) -> Scan[Entry[Any]]: ...
     def scan(
         self,
-        prefix: Data = "",
+        prefix: Key = "",
         *,
-        start: Data = "",
-        end: Data = "",
+        start: Key = "",
+        end: Key = "",
+        after: Key | None = None,
         limit: int | None = None,
         reverse: bool = False,
         level: ScanLevel = "strong",
         timeout: Duration | None = None,
-    ) -> Scan[Entry[T]]:
-        """Streams the entries with a prefix, or from `start` up to but excluding `end`."""
-        keys = Range.of(prefix, start, end)
-        chunks = self._chunks(wire.ScanResponse, keys, reverse, limit, level, timeout)
-        return Scan(chunks, "entries", lambda each: self._entry(each.key, each.value))
+    ) -> Scan[Entry[Any]]:
+        """Streams the entries with a prefix, or from `start` up to but excluding `end`.
 
+        For the next page, pass the last key as `after`. Tuples as bounds yield tuples as keys.
+        """
+        keys = Range.of(prefix, start, end)
+        chunks = self._chunks(wire.ScanResponse, keys, after, reverse, limit, level, timeout)
+        decode_key = key_decoder(self._decode, prefix, start, end, after)
+        return Scan(chunks, "entries", lambda each: self._entry(decode_key(each.key), each.value))
+
+    @overload
+    def keys(self, prefix: Data = "", **options: Unpack[ScanOptions[Data]]) -> Scan[T]: ...
+    @overload
+    def keys(
+        self, prefix: KeyTuple = (), **options: Unpack[ScanOptions[KeyTuple]]
+    ) -> Scan[KeyTuple]: ...
     def keys(
         self,
-        prefix: Data = "",
+        prefix: Key = "",
         *,
-        start: Data = "",
-        end: Data = "",
+        start: Key = "",
+        end: Key = "",
+        after: Key | None = None,
         limit: int | None = None,
         reverse: bool = False,
         level: ScanLevel = "strong",
         timeout: Duration | None = None,
-    ) -> Scan[T]:
+    ) -> Scan[Any]:
         """Like `scan`, but transfers only the keys."""
         keys = Range.of(prefix, start, end)
-        chunks = self._chunks(wire.KeysResponse, keys, reverse, limit, level, timeout)
-        return Scan(chunks, "keys", self._decode)
+        chunks = self._chunks(wire.KeysResponse, keys, after, reverse, limit, level, timeout)
+        return Scan(chunks, "keys", key_decoder(self._decode, prefix, start, end, after))
 
     def _chunks(
         self,
         response: type[Chunk],
         keys: Range,
+        after: Key | None,
         reverse: bool,
         limit: int | None,
         level: ScanLevel,
@@ -315,22 +351,23 @@ class Client(Generic[T]):
             arguments.integer(limit, "limit", 0)
         consistency = arguments.consistency(level, arguments.SCAN_LEVELS)
         seconds = self._calls.seconds(timeout)
-        return Chunks(self._calls, response, keys, reverse, limit, consistency, lambda: seconds)
+        last, reverse = arguments.encode_after(after), arguments.flag(reverse, "reverse")
+        return Chunks(
+            self._calls, response, keys, last, reverse, limit, consistency, lambda: seconds
+        )
 
     async def clear(
         self,
-        prefix: Data = "",
+        prefix: Key = "",
         *,
-        start: Data = "",
-        end: Data = "",
+        start: Key = "",
+        end: Key = "",
         level: WriteLevel = "strong",
         timeout: Duration | None = None,
     ) -> None:
         """Deletes the keys with a prefix, or from `start` up to but excluding `end`."""
-        keys = Range.of(prefix, start, end)
+        keys = Range.to_clear(prefix, start, end)
         consistency = arguments.consistency(level, arguments.WRITE_LEVELS)
-        if not (prefix or (start and end)):
-            raise ValueError("clear needs a prefix, or a start and an end; see also clear_all")
         if not keys.is_empty():
             await self._calls.clear(keys, consistency, self._calls.limit(timeout))
 
@@ -364,9 +401,7 @@ class Client(Generic[T]):
         guard = lock._lease.guard() if lock else None
         return await transact(self._calls, self._decode, run, guard, self._calls.limit(timeout))
 
-    def lock(
-        self, name: Data, *, ttl: Duration = 10, wait: Duration | None = None
-    ) -> Opening[Lock]:
+    def lock(self, name: Key, *, ttl: Duration = 10, wait: Duration | None = None) -> Opening[Lock]:
         """Waits for a lock. Fails with LOCK_BUSY if another holder still has it after `wait`."""
 
         async def acquire() -> Lock:
@@ -376,28 +411,36 @@ class Client(Generic[T]):
 
     async def _lease(
         self,
-        name: Data,
+        name: Key,
         ttl: Duration,
         wait: Duration | None,
         lost: Any,
         is_cancelled: Callable[[], bool] = lambda: False,
     ) -> Lease:
-        key, seconds = encode(name, "name"), arguments.seconds(ttl, "ttl")
+        key, seconds = encode_key(name, "name"), arguments.seconds(ttl, "ttl")
         lease = Lease(self._calls, self._open_leases, key, seconds, lost)
         patience = math.inf if wait is None else arguments.seconds(wait, "wait", may_be_zero=True)
         await lease.acquire(patience, is_cancelled)
         return lease
 
+    @overload
+    def watch(
+        self, prefix: Data = "", **options: Unpack[WatchOptions[Data]]
+    ) -> Opening[Watch[T]]: ...
+    @overload
+    def watch(
+        self, prefix: KeyTuple = (), **options: Unpack[WatchOptions[KeyTuple]]
+    ) -> Opening[Watch[Any]]: ...
     def watch(
         self,
-        prefix: Data = "",
+        prefix: Key = "",
         *,
-        start: Data = "",
-        end: Data = "",
+        start: Key = "",
+        end: Key = "",
         snapshot: bool = False,
         cursor: bytes | None = None,
         timeout: Duration | None = None,
-    ) -> Opening[Watch[T]]:
+    ) -> Opening[Watch[Any]]:
         """Returns a watch that has begun, so it misses no later change.
 
         With `snapshot` it first returns the existing entries. A `cursor` continues an earlier
@@ -408,7 +451,9 @@ class Client(Generic[T]):
             request.cursor = encode(cursor, "cursor")
         elif snapshot:
             request.snapshot = True
-        watch = Watch(self._calls, request, self._decode)
+        watch = Watch(
+            self._calls, request, self._decode, key_decoder(self._decode, prefix, start, end)
+        )
         return Opening(watch._begin(self._calls.seconds(timeout)))
 
     async def close(self) -> None:

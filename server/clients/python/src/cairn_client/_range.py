@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from . import _wire as wire
-from ._arguments import Data, encode
+from ._arguments import Key, encode_key
 
 
 class Range(NamedTuple):
@@ -15,21 +15,38 @@ class Range(NamedTuple):
     end: bytes
 
     @staticmethod
-    def of(prefix: Data, start: Data, end: Data) -> Range:
-        common = encode(prefix, "prefix")
-        bounds = Range(encode(start, "start"), encode(end, "end"))
+    def of(prefix: Key, start: Key, end: Key) -> Range:
+        common = encode_key(prefix, "prefix")
+        bounds = Range(encode_key(start, "start"), encode_key(end, "end"))
         if bounds.end and bounds.start > bounds.end:
             raise ValueError("start must not be after end")
         if not common:
             return bounds
         if bounds.start or bounds.end:
-            raise ValueError("give either a prefix, or a start and an end")
-        return Range(common, _end_of_prefix(common))
+            raise ValueError("give either a prefix, or a start and an end; a scan also has after")
+        # No part begins with 0xff, but a longer text that has a zero byte goes on with it.
+        return Range(
+            common, common + b"\xff" if isinstance(prefix, tuple) else _end_of_prefix(common)
+        )
+
+    @staticmethod
+    def to_clear(prefix: Key, start: Key, end: Key) -> Range:
+        keys = Range.of(prefix, start, end)
+        if not (prefix or (start and end)):
+            raise ValueError("clear needs a prefix, or a start and an end; see also clear_all")
+        return keys
 
     @staticmethod
     def through(first: bytes, last: bytes, max_key_bytes: int) -> Range:
         """Includes `last`. A bound may be no longer than a key."""
         return Range(first, last + b"\0" if len(last) < max_key_bytes else _end_of_prefix(last))
+
+    def after(self, key: bytes, reverse: bool, max_key_bytes: int) -> Range:
+        """Returns what a scan has left after a key. An empty key leaves everything."""
+        if reverse or not key:
+            return self.within(Range(b"", key))
+        successor = Range.through(b"", key, max_key_bytes).end
+        return self.within(Range(successor, b"")) if successor else Range(key, key)
 
     def is_empty(self) -> bool:
         return not self.has(self.start)

@@ -26,6 +26,7 @@ class Chunks(Generic[Chunk]):
         calls: Calls,
         response: type[Chunk],
         keys: Range,
+        after: bytes,
         reverse: bool,
         count: int | None,
         level: int,
@@ -35,11 +36,12 @@ class Chunks(Generic[Chunk]):
         self._calls = calls
         self._response: type[Chunk] = response
         self._request = wire.ScanRequest(
-            range=keys.to_wire(), reverse=reverse, limit=count, consistency=level
+            range=keys.to_wire(), after=after, reverse=reverse, limit=count, consistency=level
         )
         self._limit = limit
         self._attempts: Attempts | None = None
         self._is_time_new = False  # the last message had keys, so the timeout starts again
+        self._has_keys = False
         self._keys = keys
         self._has_ended = count == 0 or keys.is_empty()
 
@@ -62,7 +64,7 @@ class Chunks(Generic[Chunk]):
                 request.seen.extend(nodes.offsets.for_session(self._keys))
         elif self._is_time_new:
             self._attempts.on_progress(self._limit())
-        has_moment = request.consistency == ONE_MOMENT and request.after
+        has_moment = request.consistency == ONE_MOMENT and self._has_keys
         if has_moment and self._stream is None:
             raise CairnError("MOMENT_LOST", "Scan again. The scan was interrupted.")
         while True:
@@ -95,6 +97,7 @@ class Chunks(Generic[Chunk]):
         if count:
             if count == request.limit and request.consistency != ONE_MOMENT:
                 self.close()
+            self._has_keys = True
             request.after = last[0]
             request.limit = max(0, request.limit - count)
         self._is_time_new = count > 0

@@ -11,7 +11,7 @@ from typing import Generic, Literal
 
 from . import _forks as forks
 from . import _wire as wire
-from ._arguments import Data, Duration, T, encode, seconds
+from ._arguments import Duration, Key, T, encode_key, seconds
 from ._attempts import TRANSIENT, Attempts
 from ._calls import Calls
 from ._connection import Stream
@@ -34,9 +34,9 @@ class Change(Generic[T]):
     version: int
     _keys: Range = field(repr=False)
 
-    def affects(self, key: Data) -> bool:
+    def affects(self, key: Key) -> bool:
         """Returns True if this changes the key. A "range_delete" affects many keys."""
-        return self._keys.has(encode(key, "key"))
+        return self._keys.has(encode_key(key))
 
 
 class Watch(Generic[T]):
@@ -46,7 +46,11 @@ class Watch(Generic[T]):
     """
 
     def __init__(
-        self, calls: Calls, request: wire.WatchRequest, decode: Callable[[bytes, str], T]
+        self,
+        calls: Calls,
+        request: wire.WatchRequest,
+        decode: Callable[[bytes, str], T],
+        decode_key: Callable[[bytes, str], T] | None = None,
     ) -> None:
         request.grouped = True
         request.heartbeat_millis = _HEARTBEAT_MILLIS
@@ -54,6 +58,7 @@ class Watch(Generic[T]):
         self._calls = calls
         self._request = request
         self._decode: Callable[[bytes, str], T] = decode
+        self._decode_key: Callable[[bytes, str], T] = decode_key or decode
         self._attempts = Attempts(calls.nodes, calls.timeout)
         self._silent_at = 0.0
         self._unread: deque[wire.Change] = deque()
@@ -168,7 +173,7 @@ class Watch(Generic[T]):
         self._calls.nodes.offsets.on_change(keys, change.value.version)
         return Change(
             kind,
-            self._decode(change.key, "replace" if is_range else "strict"),
+            self._decode_key(change.key, "replace" if is_range else "strict"),
             self._decode(change.value.data, "strict") if kind in ("put", "entry") else None,
             change.value.version,
             keys,

@@ -5,6 +5,7 @@ from ._errors import CairnError, PutAllError
 from ._lock import Lock
 from ._scan import Scan
 from ._transaction import Transaction
+from ._tuples import pack_tuple, unpack_tuple
 from ._watch import Change, Watch
 
 __all__ = [
@@ -18,4 +19,6 @@ __all__ = [
     "Transaction",
     "Watch",
     "connect",
+    "pack_tuple",
+    "unpack_tuple",
 ]
