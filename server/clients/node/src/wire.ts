@@ -42,6 +42,22 @@ export interface ExistsResponse {
   header: ResponseHeader | null;
   exists: boolean;
 }
+export interface PageRequest {
+  range: KeyRange | null;
+  reverse: boolean;
+  limit: number;
+  consistency: number;
+  after: Buffer;
+  seen: Seen[];
+  maxStalenessMillis: number;
+  keysOnly: boolean;
+}
+export interface PageResponse {
+  header: ResponseHeader | null;
+  entries: Entry[];
+  rest: KeyRange | null;
+  read: Seen | null;
+}
 export interface ScanRequest {
   range: KeyRange | null;
   reverse: boolean;
@@ -134,11 +150,15 @@ export interface IncrementRequest {
   delta: Long;
   writeId: WriteId | null;
   ttlMillis: Long;
+  min: Long;
+  max: Long;
 }
 export interface IncrementResponse {
   header: ResponseHeader | null;
   version: Long;
   value: Long;
+  notMet: boolean;
+  ttlMillis: Long;
 }
 export interface SetExpiryRequest {
   key: Buffer;
@@ -277,6 +297,7 @@ export interface PipelineOperation {
   increment: Buffer;
   txn: Buffer;
   setExpiry: Buffer;
+  page: Buffer;
 }
 export interface PipelineLimits {
   maxUnansweredBytes: Long;
@@ -293,6 +314,7 @@ export interface PipelineAnswer {
   increment: Buffer;
   txn: Buffer;
   setExpiry: Buffer;
+  page: Buffer;
 }
 export interface TxnPut {
   key: Buffer;
@@ -320,6 +342,7 @@ export interface Calls {
   Get: { request: GetRequest; response: GetResponse };
   MultiGet: { request: MultiGetRequest; response: MultiGetResponse };
   Exists: { request: ExistsRequest; response: ExistsResponse };
+  Page: { request: PageRequest; response: PageResponse };
   Scan: { request: ScanRequest; response: ScanResponse };
   Keys: { request: KeysRequest; response: KeysResponse };
   Watch: { request: WatchRequest; response: WatchResponse };
@@ -378,6 +401,22 @@ export const schema = {
   ExistsResponse: { options, fields: {
     header: {"id": 1, "type": "ResponseHeader"},
     exists: {"id": 2, "type": "bool"},
+  } },
+  PageRequest: { options, fields: {
+    range: {"id": 1, "type": "KeyRange"},
+    reverse: {"id": 2, "type": "bool"},
+    limit: {"id": 3, "type": "uint32"},
+    consistency: {"id": 4, "type": "int32"},
+    after: {"id": 5, "type": "bytes", "options": {"default": ""}},
+    seen: {"id": 7, "type": "Seen", "rule": "repeated"},
+    maxStalenessMillis: {"id": 8, "type": "uint32"},
+    keysOnly: {"id": 9, "type": "bool"},
+  } },
+  PageResponse: { options, fields: {
+    header: {"id": 1, "type": "ResponseHeader"},
+    entries: {"id": 2, "type": "Entry", "rule": "repeated"},
+    rest: {"id": 3, "type": "KeyRange"},
+    read: {"id": 4, "type": "Seen"},
   } },
   ScanRequest: { options, fields: {
     range: {"id": 1, "type": "KeyRange"},
@@ -471,11 +510,15 @@ export const schema = {
     delta: {"id": 2, "type": "sint64"},
     writeId: {"id": 3, "type": "WriteId"},
     ttlMillis: {"id": 4, "type": "uint64"},
+    min: {"id": 5, "type": "sint64"},
+    max: {"id": 6, "type": "sint64"},
   } },
   IncrementResponse: { options, fields: {
     header: {"id": 1, "type": "ResponseHeader"},
     version: {"id": 2, "type": "uint64"},
     value: {"id": 3, "type": "sint64"},
+    notMet: {"id": 4, "type": "bool"},
+    ttlMillis: {"id": 5, "type": "uint64"},
   } },
   SetExpiryRequest: { options, fields: {
     key: {"id": 1, "type": "bytes", "options": {"default": ""}},
@@ -614,6 +657,7 @@ export const schema = {
     increment: {"id": 9, "type": "bytes", "options": {"default": ""}},
     txn: {"id": 10, "type": "bytes", "options": {"default": ""}},
     setExpiry: {"id": 12, "type": "bytes", "options": {"default": ""}},
+    page: {"id": 13, "type": "bytes", "options": {"default": ""}},
   } },
   PipelineLimits: { options, fields: {
     maxUnansweredBytes: {"id": 1, "type": "uint64"},
@@ -630,6 +674,7 @@ export const schema = {
     increment: {"id": 9, "type": "bytes", "options": {"default": ""}},
     txn: {"id": 10, "type": "bytes", "options": {"default": ""}},
     setExpiry: {"id": 11, "type": "bytes", "options": {"default": ""}},
+    page: {"id": 12, "type": "bytes", "options": {"default": ""}},
   } },
   TxnPut: { options, fields: {
     key: {"id": 1, "type": "bytes", "options": {"default": ""}},

@@ -96,6 +96,40 @@ class ExistsResponse(Message):
         exists: bool | None = ...,
     ) -> None: ...
 
+class PageRequest(Message):
+    range: KeyRange
+    reverse: bool
+    limit: int
+    consistency: int
+    after: bytes
+    seen: MutableSequence[Seen]
+    max_staleness_millis: int
+    keys_only: bool
+    def __init__(
+        self,
+        range: KeyRange | None = ...,
+        reverse: bool | None = ...,
+        limit: int | None = ...,
+        consistency: int | None = ...,
+        after: bytes | None = ...,
+        seen: MutableSequence[Seen] | None = ...,
+        max_staleness_millis: int | None = ...,
+        keys_only: bool | None = ...,
+    ) -> None: ...
+
+class PageResponse(Message):
+    header: ResponseHeader
+    entries: MutableSequence[Entry]
+    rest: KeyRange
+    read: Seen
+    def __init__(
+        self,
+        header: ResponseHeader | None = ...,
+        entries: MutableSequence[Entry] | None = ...,
+        rest: KeyRange | None = ...,
+        read: Seen | None = ...,
+    ) -> None: ...
+
 class ScanRequest(Message):
     range: KeyRange
     reverse: bool
@@ -285,23 +319,31 @@ class IncrementRequest(Message):
     delta: int
     write_id: WriteId
     ttl_millis: int
+    min: int
+    max: int
     def __init__(
         self,
         key: bytes | None = ...,
         delta: int | None = ...,
         write_id: WriteId | None = ...,
         ttl_millis: int | None = ...,
+        min: int | None = ...,
+        max: int | None = ...,
     ) -> None: ...
 
 class IncrementResponse(Message):
     header: ResponseHeader
     version: int
     value: int
+    not_met: bool
+    ttl_millis: int
     def __init__(
         self,
         header: ResponseHeader | None = ...,
         version: int | None = ...,
         value: int | None = ...,
+        not_met: bool | None = ...,
+        ttl_millis: int | None = ...,
     ) -> None: ...
 
 class SetExpiryRequest(Message):
@@ -590,6 +632,7 @@ class PipelineOperation(Message):
     increment: bytes
     txn: bytes
     set_expiry: bytes
+    page: bytes
     def __init__(
         self,
         id: int | None = ...,
@@ -602,6 +645,7 @@ class PipelineOperation(Message):
         increment: bytes | None = ...,
         txn: bytes | None = ...,
         set_expiry: bytes | None = ...,
+        page: bytes | None = ...,
     ) -> None: ...
 
 class PipelineLimits(Message):
@@ -624,6 +668,7 @@ class PipelineAnswer(Message):
     increment: bytes
     txn: bytes
     set_expiry: bytes
+    page: bytes
     def __init__(
         self,
         id: int | None = ...,
@@ -636,6 +681,7 @@ class PipelineAnswer(Message):
         increment: bytes | None = ...,
         txn: bytes | None = ...,
         set_expiry: bytes | None = ...,
+        page: bytes | None = ...,
     ) -> None: ...
 
 class TxnPut(Message):
