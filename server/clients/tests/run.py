@@ -50,13 +50,20 @@ SCENARIOS = [
     "runtime",
     "close",
     "samples",
+    "stores",
     "hung_node",
     "killed_leader",
     "fallback_without_quorum",
     "web_applications",
 ]
 # These run only if they are named, or with "all". They need root.
-LONG_SCENARIOS = ["cut_off_behind_balancer", "web_applications_through_all_faults"]
+LONG_SCENARIOS = [
+    "cut_off_behind_balancer",
+    "web_applications_through_all_faults",
+    "stores_through_failover",
+]
+# The modules of node/tests/stores, which run only where their frameworks are installed.
+OF_THE_STORES = {"stores": ["express-session", "keyv"], "stores_through_failover": ["failover"]}
 OF_THE_MANUAL = {
     "samples": manual.samples,
     "fallback_without_quorum": manual.fallback_without_quorum,
@@ -111,12 +118,16 @@ class Stage:
         if scenario in OF_THE_MANUAL:
             OF_THE_MANUAL[scenario](self)
             return
+        script, arguments, installations = "scenarios", [scenario], self.installations
+        if scenario in OF_THE_STORES:
+            script, arguments = "stores/main", OF_THE_STORES[scenario]
+            installations = [each for each in installations if each.folder.name == "node-new"]
         with contextlib.ExitStack() as stack:
             self.programs = [
-                stack.enter_context(Program(each, "scenarios", [scenario], self.environment))
-                for each in self.installations
+                stack.enter_context(Program(each, script, arguments, self.environment))
+                for each in installations
             ]
-            while (asked := {program.line() for program in self.programs}) != {None}:
+            while not (asked := {program.line() for program in self.programs}) <= {None}:
                 assert len(asked) == 1, f"the programs disagree: {asked}"
                 answer = getattr(self, asked.pop())()
                 for program in self.programs:
@@ -162,6 +173,9 @@ class Stage:
 
     def split_counters(self):
         self.second.insist("cluster", "split", "counters/2")
+
+    def split_sessions(self):
+        self.second.insist("cluster", "split", "sessions/8")
 
     def take_locks_from_paused_holders(self):
         for program in self.programs:
