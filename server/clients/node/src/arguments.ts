@@ -1,5 +1,6 @@
 // Validates the arguments of calls, and converts them to and from their wire form. Callers in plain
 // JavaScript have no compiler to do that.
+import { isUtf8 } from 'node:buffer';
 import { isStringObject, isUint8Array } from 'node:util/types';
 import type { Scope } from './abort';
 import { CairnError } from './errors';
@@ -22,16 +23,13 @@ export const MAX_TIMER_MILLIS = 2 ** 31 - 1;
 
 export type Decode<T> = (data: Buffer, lossy?: boolean) => T;
 
-const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
-
 export const asBytes: Decode<Buffer> = (data) => Buffer.from(data);
 
 export const asText: Decode<string> = (data, lossy) => {
-  try {
-    return lossy ? data.toString() : utf8.decode(data);
-  } catch {
-    throw new CairnError('NOT_TEXT', 'A key or value is not UTF-8: use client.binary.');
-  }
+  const text = data.toString();
+  // Invalid bytes become replacement characters, so other text needs no check.
+  if (lossy || !text.includes('\ufffd') || isUtf8(data)) return text;
+  throw new CairnError('NOT_TEXT', 'A key or value is not UTF-8: use client.binary.');
 };
 
 export const asTuple: Decode<Tuple> = (data, lossy) => {

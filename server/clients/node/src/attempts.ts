@@ -73,6 +73,13 @@ export class Attempts {
     return Math.min(this.#attemptMillis, most, this.leftMillis);
   }
 
+  /** Returns the connection for the next attempt, or undefined if it needs `connect`. */
+  connected(): Connection | undefined {
+    if (this.#failed || this.#route.cluster.closed) return undefined;
+    this.requireWanted();
+    return (this.#connection = this.#route.current());
+  }
+
   async connect(): Promise<Connection> {
     this.#connection = await this.#route.connect(this.timeoutMillis, this.#failed);
     this.requireWanted();

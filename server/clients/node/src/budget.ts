@@ -27,8 +27,8 @@ export class RetryBudget {
   }
 
   get isSpent(): boolean {
-    const isQuiet = performance.now() - this.#refusedAt > QUIET_IF_SPENT_MILLIS;
-    return this.#tenths <= RETRY_TENTHS && !isQuiet;
+    if (this.#tenths > RETRY_TENTHS) return false;
+    return performance.now() - this.#refusedAt <= QUIET_IF_SPENT_MILLIS;
   }
 
   onFailure(): void {

@@ -3,12 +3,14 @@ import type { Scope } from './abort';
 import { encode, STRONG } from './arguments';
 import { TRANSIENT } from './attempts';
 import type { Calls } from './calls';
-import { CairnError, PutAllError, requireFailure } from './errors';
+import { CairnError, PutAllError, required, requireFailure } from './errors';
 import type { Long } from './long';
 import type { Entries } from './options';
 import type { Limits, Value } from './wire';
 
 const TOO_LARGE = ['TOO_MANY_KEYS', 'ANSWER_TOO_LARGE', 'VALUE_TOO_LARGE'];
+const PART_BYTES = 1 << 20;
+const PARTS_AT_ONCE = 4;
 const ROUND_ENTRIES = 4096;
 const ROUND_BYTES = 4 << 20;
 const BATCH_ENTRIES = 500;
@@ -16,6 +18,10 @@ const BATCH_BYTES = 256 << 10;
 /** The approximate cost of an entry besides its key and value. */
 const ENTRY_BYTES = 100;
 
+/**
+ * The size of a response is not known before, and a node refuses one that is too large only after
+ * reading it. So the keys go in parts that would fit if their values were like the recent ones.
+ */
 export async function multiGet(
   calls: Calls,
   keys: Buffer[],
@@ -24,23 +30,44 @@ export async function multiGet(
 ): Promise<(Value | null)[]> {
   if (keys.length === 0) return [];
   const { maxKeysPerRequest, maxMessageBytes } = await calls.limits(scope);
-  const found: (Value | null)[] = [];
-  // The size of a response is not known before, so the number of keys adapts to it.
-  for (let count = maxKeysPerRequest; found.length < keys.length;) {
-    const part = keys.slice(found.length, found.length + count);
-    try {
-      let bytes = 0;
-      for (const { value } of await calls.readMany(part, consistency, scope)) {
-        found.push(value);
-        bytes += value?.data.length ?? 0;
+  const partBytes = Math.min(PART_BYTES, maxMessageBytes / 4);
+  const found = new Array<Value | null>(keys.length);
+  let hasFailed = false;
+
+  /** Reads the keys at these positions, in parts of at most `most` keys. */
+  async function readAll(next: number, end: number, most: number, readers: number): Promise<void> {
+    const reader = async () => {
+      while (next < end && !hasFailed) {
+        const from = next;
+        next = Math.min(end, from + Math.min(most, Math.ceil(partBytes / calls.bytesPerKey)));
+        await readPart(from, next);
       }
-      if (bytes < maxMessageBytes / 4) count = Math.min(2 * count, maxKeysPerRequest);
+    };
+    const running = [];
+    while (running.length < readers && next < end && !hasFailed) running.push(reader());
+    await Promise.all(running);
+  }
+
+  async function readPart(from: number, to: number): Promise<void> {
+    try {
+      const values = await calls.readMany(keys.slice(from, to), consistency, scope);
+      let bytes = 0;
+      for (let at = from; at < to; at++) {
+        const { value } = required(values[at - from]);
+        found[at] = value;
+        bytes += required(keys[at]).length + (value?.data.length ?? 0);
+      }
+      calls.bytesPerKey = Math.max(bytes / (to - from), calls.bytesPerKey / 2);
     } catch (error) {
-      requireFailure(error);
-      if (part.length === 1 || !TOO_LARGE.includes(error.reason)) throw error;
-      count = Math.ceil(part.length / 2);
+      if (to - from === 1 || !(error instanceof CairnError) || !TOO_LARGE.includes(error.reason)) {
+        hasFailed = true;
+        throw error;
+      }
+      await readAll(from, to, Math.ceil((to - from) / 4), 1);
     }
   }
+
+  await readAll(0, keys.length, maxKeysPerRequest, PARTS_AT_ONCE);
   return found;
 }
 
@@ -60,6 +87,7 @@ interface Entry {
 export class BulkWrite {
   readonly #failures: [position: number, error: CairnError][] = [];
   #entriesRead = 0;
+  #roundBytes = 0;
 
   constructor(
     readonly calls: Calls,
@@ -70,22 +98,12 @@ export class BulkWrite {
 
   async run(entries: Entries): Promise<void> {
     const round = new Map<string, Entry>();
-    let bytes = 0;
     try {
-      for await (const pair of entries) {
-        this.scope.signal?.throwIfAborted();
-        if (!Array.isArray(pair) || pair.length !== 2) {
-          throw new TypeError('each entry must be an array of a key and a value');
-        }
-        const [key, value] = [encode(pair[0], 'key'), encode(pair[1], 'value')];
-        const id = key.toString('latin1');
-        const entry = { key, value, position: this.#entriesRead++, replaced: round.get(id) };
-        round.set(id, entry);
-        bytes += bytesOf(entry);
-        if (this.#entriesRead % ROUND_ENTRIES === 0 || bytes >= ROUND_BYTES) {
-          await this.#writeRound(round);
-          bytes = 0;
-        }
+      // An await for each entry would cost more than all else that is done with it.
+      if (Symbol.asyncIterator in entries) {
+        for await (const pair of entries) if (this.#add(pair, round)) await this.#writeRound(round);
+      } else {
+        for (const pair of entries) if (this.#add(pair, round)) await this.#writeRound(round);
       }
     } finally {
       // Also after an error of the input, so that exactly the entries before it are written.
@@ -93,9 +111,27 @@ export class BulkWrite {
     }
   }
 
+  /** Returns true if the round is full. */
+  #add(pair: unknown, round: Map<string, Entry>): boolean {
+    this.scope.signal?.throwIfAborted();
+    if (!Array.isArray(pair) || pair.length !== 2) {
+      throw new TypeError('each entry must be an array of a key and a value');
+    }
+    const key = encode(pair[0], 'key');
+    const value = encode(pair[1], 'value');
+    // ASCII text is its own id.
+    const isAscii = typeof pair[0] === 'string' && pair[0].length === key.length;
+    const id = isAscii ? (pair[0] as string) : key.toString('latin1');
+    const entry = { key, value, position: this.#entriesRead++, replaced: round.get(id) };
+    round.set(id, entry);
+    this.#roundBytes += bytesOf(entry);
+    return this.#entriesRead % ROUND_ENTRIES === 0 || this.#roundBytes >= ROUND_BYTES;
+  }
+
   async #writeRound(round: Map<string, Entry>): Promise<void> {
     const entries = [...round.values()];
     round.clear();
+    this.#roundBytes = 0;
     try {
       const batches = this.#cut(entries, await this.calls.limits(this.scope));
       await Promise.all(batches.map((batch) => this.#write(batch)));
@@ -128,7 +164,8 @@ export class BulkWrite {
 
   async #write(batch: Entry[]): Promise<void> {
     const { calls, consistency, scope } = this;
-    const puts = batch.map(({ key, value }) => ({ key, value, ...this.expiry }));
+    const { ttlMillis, keepExpiry } = this.expiry;
+    const puts = batch.map(({ key, value }) => ({ key, value, ttlMillis, keepExpiry }));
     const only = puts.length === 1 && puts[0];
     try {
       if (only) await calls.write('Put', { ...only, consistency }, scope);

@@ -6,7 +6,7 @@ import { RetryBudget } from './budget';
 import type { Connection } from './connection';
 import { required, requireFailure } from './errors';
 import { type Long, toLong } from './long';
-import type { Method, Request, Response } from './messages';
+import type { Request, Response } from './messages';
 import type { Nodes } from './nodes';
 import { EMPTY, Range, successor } from './range';
 import type { Turns } from './turns';
@@ -20,11 +20,13 @@ type WriteRequest<M extends Write> = Request<M> & {
   consistency?: number;
 };
 
-const MAX_CALLS = 128;
+const MAX_CALLS = 512;
 
 /** Reads and idempotent writes, in terms of wire messages. */
 export class Calls {
   readonly turns: Turns = new Map();
+  /** The bytes for each key that multi-gets expect. It rises at once, and falls slowly. */
+  bytesPerKey = 0;
   readonly #clientId = toLong(randomBytes(8).readBigUInt64BE() | 1n);
   // By consistency level. In an outage one kind of call may hang while the others still work.
   readonly #reads: Window[] = [];
@@ -90,7 +92,7 @@ export class Calls {
     return answer.values;
   }
 
-  #repeat<M extends Method>(
+  #repeat<M extends 'Get' | 'Exists' | 'MultiGet' | 'Txn'>(
     method: M,
     request: Request<M>,
     consistency: number,
@@ -101,7 +103,7 @@ export class Calls {
       attempts.allowForOverload(false);
       for (;;) {
         try {
-          const connection = await attempts.connect();
+          const connection = attempts.connected() ?? (await attempts.connect());
           const answer = await connection.call(method, request, attempts.timeoutMillis);
           this.#budget.onSuccess();
           return answer;
@@ -181,7 +183,7 @@ export class Calls {
     for (;;) {
       let sent = false;
       try {
-        const connection = await attempts.connect();
+        const connection = attempts.connected() ?? (await attempts.connect());
         if (attempts.maybeApplied) {
           attempt++;
         } else {

@@ -5,6 +5,7 @@
 // Decoding here does not depend on it.
 import { Reader, Root, type Type } from 'protobufjs/light';
 import { type Long, toLong } from './long';
+import type { Method, Request, Response } from './messages';
 import { schema } from './wire';
 
 const types = Root.fromJSON({ nested: schema }).resolveAll();
@@ -16,9 +17,26 @@ for (const { ctor, fieldsArray } of types.nestedArray as Type[]) {
   }
 }
 
-export function serialize(type: string, message: object): Buffer {
-  const data = (types.get(type) as Type).encode(message).finish();
+/** The types of each call. A name that is put together would have to be hashed in every call. */
+const calls = new Map<Method, { request: Type; response: Type }>();
+
+function typesOf(method: Method): { request: Type; response: Type } {
+  let found = calls.get(method);
+  if (!found) {
+    const [request, response] = [`${method}Request`, `${method}Response`];
+    found = { request: types.lookupType(request), response: types.lookupType(response) };
+    calls.set(method, found);
+  }
+  return found;
+}
+
+export function serializeRequest<M extends Method>(method: M, request: Request<M>): Buffer {
+  const data = typesOf(method).request.encode(request).finish();
   return Buffer.isBuffer(data) ? data : Buffer.from(data);
+}
+
+export function parseResponse<M extends Method>(method: M, data: Buffer): Response<M> {
+  return typesOf(method).response.decode(new ExactReader(data)) as unknown as Response<M>;
 }
 
 export function parse<M>(type: string, data: Buffer): M {

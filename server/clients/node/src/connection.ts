@@ -1,11 +1,10 @@
 // Single attempts of calls on one gRPC channel. Every failure leaves here as a CairnError.
 import * as grpc from '@grpc/grpc-js';
-import { Batch, type Field, FIELDS, MAX_REQUEST_BYTES } from './batch';
-import { parse, serialize } from './codec';
+import { parseResponse, serializeRequest } from './codec';
 import { CairnError, type Outcome, requireFailure } from './errors';
 import type { Method, Request, Response, Stream } from './messages';
+import { FIELDS, LEAST_STREAM_BYTES, type Link, OPERATION_BYTES, Pipeline } from './pipeline';
 import type { Credentials } from './settings';
-import type { ErrorInfo, PipelineFailure, WriteFailure } from './wire';
 
 const OPTIONS = {
   'grpc.enable_retries': 0,
@@ -14,29 +13,30 @@ const OPTIONS = {
   'grpc.service_config_disable_resolution': 1,
   'grpc.use_local_subchannel_pool': 1, // a new channel must not inherit a hung connection
   'grpc.max_receive_message_length': -1, // the nodes have the limits
+  'grpc-node.flow_control_window': 4 << 20, // with 64 KiB, each large value takes several round trips
 };
 const SERVICES: Partial<Record<Method, string>> = { Describe: 'Cluster', Watch: 'ChangeFeed' };
 const REFUSED = ['UNAUTHENTICATED', 'PERMISSION_DENIED', 'UNIMPLEMENTED'];
 const BROKEN = ['UNAVAILABLE', 'CANCELLED', 'INTERNAL', 'UNKNOWN'];
-const OUTCOMES = [undefined, 'NOT_APPLIED', 'APPLIED_BELOW_LEVEL'];
-const BATCH_FROM_CALLS = 8;
+/** A larger request gets a call of its own, so that it does not hold up those behind it. */
+const PIPELINE_MESSAGE_BYTES = 32 << 10;
 // gRPC's health check, its request { service: 'servez' } and its response { status: NOT_SERVING }.
 const HEALTH_CHECK = '/grpc.health.v1.Health/Check';
 const SERVEZ = Buffer.from('\x0a\x06servez');
 const NOT_SERVING = Buffer.of(0x08, 0x02);
 const unchanged = (bytes: Buffer) => bytes;
 
-/** The channel to one endpoint. It keeps the process alive only while calls are in flight. */
-export class Connection {
+/** The channel to one endpoint. It keeps the process alive only while it is in use. */
+export class Connection implements Link {
   maxMessageBytes = 4 << 20;
+  streamBytes = LEAST_STREAM_BYTES;
   /** The answer to the last health check. */
   wasServing = true;
   readonly #client: grpc.Client;
   readonly #metadata: grpc.Metadata;
   readonly #inFlight = new Set<{ cancel(): void }>();
   readonly #onClose: () => void;
-  #calls = 0;
-  #batch?: Batch;
+  #pipeline?: Pipeline;
   #closesWhenIdle = false;
   #closed = false;
 
@@ -52,23 +52,37 @@ export class Connection {
     this.#metadata.set('cairn-forward', 'on'); // off by default for Pipeline
   }
 
-  async call<M extends Method>(
+  get pipelineMessageBytes(): number {
+    return Math.min(PIPELINE_MESSAGE_BYTES, this.maxMessageBytes);
+  }
+
+  /** May also throw at once. */
+  call<M extends Method>(
     method: M,
     request: Request<M>,
     timeoutMillis: number,
   ): Promise<Response<M>> {
     const data = this.#serialize(method, request);
-    const busy = ++this.#calls >= BATCH_FROM_CALLS;
-    const field = busy && data.length <= MAX_REQUEST_BYTES && FIELDS[method];
-    try {
-      const answer = field
-        ? this.#callInBatch(field, data, timeoutMillis)
-        : this.#callAlone(pathOf(method), data, timeoutMillis);
-      return this.#parse(method, await answer);
-    } finally {
-      this.#calls--;
-      this.#maybeClose();
+    const field = FIELDS[method];
+    if (field && data.length + OPERATION_BYTES <= this.pipelineMessageBytes) {
+      if (this.#closed || !this.#pipeline?.admits(data)) this.#pipeline = this.#openPipeline();
+      return this.#pipeline.add(method, field, data, timeoutMillis);
     }
+    const answer = this.#callAlone(pathOf(method), data, timeoutMillis);
+    return answer.then((response) => this.#parse(method, response));
+  }
+
+  #openPipeline(): Pipeline {
+    this.#requireOpen();
+    const call = this.#client.makeBidiStreamRequest(
+      pathOf('Pipeline'),
+      unchanged,
+      unchanged,
+      this.#metadata,
+    );
+    this.#inFlight.add(call);
+    call.on('status', () => this.#forget(call));
+    return new Pipeline(call, this);
   }
 
   /** Asks the node what a load balancer's health check asks. Throws if it does not answer. */
@@ -84,23 +98,13 @@ export class Connection {
     return this.wasServing;
   }
 
-  async #callInBatch(field: Field, data: Buffer, timeoutMillis: number): Promise<Buffer> {
-    if (!this.#batch?.hasRoom) {
-      this.#batch = new Batch((request, millis) => this.stream('Pipeline', request, millis));
-    }
-    const answer = await this.#batch.add(field, data, timeoutMillis);
-    if (answer instanceof CairnError) throw answer;
-    if (answer.failure) throw this.#translate(statusOf(answer.failure));
-    return answer[field];
-  }
-
   #callAlone(path: string, data: Buffer, timeoutMillis: number): Promise<Buffer> {
     return new Promise((resolve, reject) => {
       const call = this.#client.makeUnaryRequest(
         ...this.#prepare(path, data, timeoutMillis),
         (error, response) => {
           this.#forget(call);
-          if (error) reject(this.#translate(error));
+          if (error) reject(this.translate(error));
           else resolve(response as Buffer);
         },
       );
@@ -108,13 +112,9 @@ export class Connection {
     });
   }
 
-  stream<M extends Method>(
-    method: M,
-    request: Request<M>,
-    limitMillis = Infinity,
-  ): Stream<Response<M>> {
+  stream<M extends Method>(method: M, request: Request<M>): Stream<Response<M>> {
     const call = this.#client.makeServerStreamRequest(
-      ...this.#prepare(pathOf(method), this.#serialize(method, request), limitMillis),
+      ...this.#prepare(pathOf(method), this.#serialize(method, request), Infinity),
     );
     this.#inFlight.add(call);
     call.on('error', () => this.#forget(call)); // read reports it
@@ -132,7 +132,7 @@ export class Connection {
         } catch (error) {
           if (silent)
             throw new CairnError('DEADLINE_EXCEEDED', `${this.endpoint} does not answer.`);
-          throw this.#translate(error as grpc.ServiceError);
+          throw this.translate(error as grpc.ServiceError);
         } finally {
           clearTimeout(timer);
         }
@@ -146,7 +146,7 @@ export class Connection {
   }
 
   #serialize<M extends Method>(method: M, request: Request<M>): Buffer {
-    const data = serialize(`${method}Request`, request);
+    const data = serializeRequest(method, request);
     if (data.length > this.maxMessageBytes) {
       // gRPC's own refusal would not tell the outcome.
       throw new CairnError(
@@ -159,20 +159,24 @@ export class Connection {
 
   #parse<M extends Method>(method: M, data: Buffer): Response<M> {
     try {
-      return parse(`${method}Response`, data);
+      return parseResponse(method, data);
     } catch (error) {
-      throw this.#translate({ details: `The response is malformed: ${String(error)}` });
+      throw this.translate({ details: `The response is malformed: ${String(error)}` });
     }
   }
 
   /** Returns the arguments that gRPC takes for any kind of call. */
   #prepare(path: string, data: Buffer, timeoutMillis: number) {
-    if (this.#closed) throw new CairnError('UNREACHABLE', `${this.endpoint} was disconnected.`);
+    this.#requireOpen();
     const deadline = Date.now() + Math.ceil(timeoutMillis);
     return [path, unchanged, unchanged, data, this.#metadata, { deadline }] as const;
   }
 
-  #translate(error: Partial<grpc.ServiceError>): CairnError {
+  #requireOpen(): void {
+    if (this.#closed) throw new CairnError('UNREACHABLE', `${this.endpoint} was disconnected.`);
+  }
+
+  translate(error: Partial<grpc.ServiceError>): CairnError {
     const trailer = (name: string) => error.metadata?.get(name)[0]?.toString();
     const code = grpc.status[error.code ?? grpc.status.UNKNOWN];
     const refused = REFUSED.includes(code);
@@ -209,7 +213,7 @@ export class Connection {
     if (!this.#closesWhenIdle || this.#closed) return;
     // Later, because a write follows the read of its offset on the same connection.
     setImmediate(() => {
-      if (this.#calls + this.#inFlight.size === 0) this.close();
+      if (this.#inFlight.size === 0) this.close();
     });
   }
 
@@ -224,18 +228,4 @@ export class Connection {
 
 function pathOf(method: Method): string {
   return `/cairn.v1.${SERVICES[method] ?? 'Kv'}/${method}`;
-}
-
-/** Returns the status that a separate call would have had. */
-function statusOf({ code, message, details }: PipelineFailure): grpc.StatusObject {
-  const metadata = new grpc.Metadata();
-  for (const { typeUrl, value } of details) {
-    if (typeUrl.endsWith('/google.rpc.ErrorInfo')) {
-      metadata.set('cairn-reason', parse<ErrorInfo>('ErrorInfo', value).reason);
-    } else if (typeUrl.endsWith('/cairn.v1.WriteFailure')) {
-      const { outcome } = parse<WriteFailure>('WriteFailure', value);
-      metadata.set('cairn-outcome', OUTCOMES[outcome] ?? 'UNKNOWN');
-    }
-  }
-  return { code, details: message, metadata };
 }

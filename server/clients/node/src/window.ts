@@ -1,7 +1,10 @@
 import { onAbort, type Scope } from './abort';
 import { CairnError } from './errors';
+import { bytesOf, type Sized } from './messages';
 
 const MAX_BYTES = 4 << 20;
+/** Limits the responses that the calls in flight will bring, if they are like the recent ones. */
+const MAX_RESPONSE_BYTES = 16 << 20;
 
 interface Waiter {
   bytes: number;
@@ -23,6 +26,8 @@ export class Window {
   #width: number;
   #calls = 0;
   #bytes = 0;
+  /** A moving average. It starts high, so that a first burst cannot ask for gigabytes. */
+  #responseBytes = 128 << 10;
   #first?: Waiter;
   #last?: Waiter;
   #succeededAt = 0;
@@ -43,14 +48,18 @@ export class Window {
   }
 
   /** Passes the call its time limit. */
-  async run<R>(bytes: number, scope: Scope, call: (leftMillis: number) => Promise<R>): Promise<R> {
+  async run<R extends Sized>(
+    bytes: number,
+    scope: Scope,
+    call: (leftMillis: number) => Promise<R>,
+  ): Promise<R> {
     const { deadline } = scope;
     let leftMillis = deadline === undefined ? this.#timeoutMillis : deadline - performance.now();
     if (!this.tryEnter(bytes)) leftMillis = await this.wait(bytes, scope);
     try {
       if (leftMillis <= 0) throw notSent();
       const result = await call(leftMillis);
-      this.onSuccess();
+      this.onSuccess(bytesOf(result));
       return result;
     } finally {
       this.leave(bytes);
@@ -60,6 +69,7 @@ export class Window {
   /** Fails while calls are waiting, because they enter as soon as there is room. */
   tryEnter(bytes: number): boolean {
     if (this.#calls >= this.#width || this.#bytes >= MAX_BYTES) return false;
+    if (this.#calls * this.#responseBytes >= MAX_RESPONSE_BYTES) return false;
     this.#calls++;
     this.#bytes += bytes;
     return true;
@@ -115,7 +125,8 @@ export class Window {
     else this.#last = previous;
   }
 
-  onSuccess(): void {
+  onSuccess(responseBytes = 0): void {
+    this.#responseBytes += (responseBytes - this.#responseBytes) / 8;
     if (this.#first) this.#succeededAt = performance.now();
   }
 

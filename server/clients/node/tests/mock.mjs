@@ -31,6 +31,12 @@ export function refusal(reason, outcome = 'NOT_APPLIED') {
 export class Node {
   /** The method and the request of each gRPC call. */
   calls = [];
+  /** The same, and those of each operation of a pipeline. */
+  operations = [];
+  pipelines = new Set();
+  /** The number of messages that pipelines have brought. */
+  messages = 0;
+  maxUnansweredBytes = 8 << 20;
   watches = new Set();
   isServing = true;
   limits = { maxKeyBytes: 8, maxKeysPerRequest: 1000, maxMessageBytes: 4 << 20 };
@@ -53,6 +59,7 @@ export class Node {
   #offer(service) {
     const handle = (method) => async (call, respond) => {
       this.calls.push({ method, request: call.request });
+      this.operations.push(this.calls.at(-1));
       try {
         const response = await this[method](call.request, call);
         respond?.(null, { header, ...response });
@@ -66,7 +73,7 @@ export class Node {
   }
 
   requests(method) {
-    return this.calls.filter((call) => call.method === method).map((call) => call.request);
+    return this.operations.filter((call) => call.method === method).map((call) => call.request);
   }
 
   /** Like a node that has lost its peers, it still answers eventual reads and sends heartbeats. */
@@ -89,6 +96,10 @@ export class Node {
 
   Get() {
     return { value: { data: Buffer.from(this.name), version: `${VERSION}` } };
+  }
+
+  MultiGet({ keys }) {
+    return { values: keys.map(() => this.Get()) };
   }
 
   Exists() {}
@@ -124,15 +135,39 @@ export class Node {
     });
   }
 
-  async Pipeline(_, call) {
-    const [{ operations }] = await once(call, 'data');
-    const answer = async ({ id, request: field, [field]: request }) => {
-      const response = await this[field[0].toUpperCase() + field.slice(1)](request);
-      call.write({ answers: [{ id, [field]: { header, ...response } }] });
+  Pipeline(_, call) {
+    call.write({ limits: { maxUnansweredBytes: this.maxUnansweredBytes } });
+    const answer = async ({ id, timeoutMillis, request: field, [field]: request }) => {
+      const method = field[0].toUpperCase() + field.slice(1);
+      const deadline = Date.now() + timeoutMillis;
+      this.operations.push({ method, request });
+      try {
+        const response = await this[method](request, { getDeadline: () => deadline });
+        call.write({ answers: [{ id, [field]: { header, ...response } }] });
+      } catch (error) {
+        call.write({ answers: [{ id, failure: failureOf(error) }] });
+      }
     };
-    await Promise.all(operations.map(answer));
-    call.end();
+    const answers = [];
+    this.pipelines.add(call);
+    call.on('cancelled', () => this.pipelines.delete(call));
+    call.on('data', ({ operations }) => {
+      this.messages++;
+      answers.push(...operations.map(answer));
+    });
+    call.on('end', () => Promise.all(answers).then(() => call.end()));
   }
+}
+
+/** Returns a refusal as a pipeline carries it. Both details have their content in field 1. */
+function failureOf({ code, details: message, metadata }) {
+  const [reason] = metadata.get('cairn-reason');
+  const outcome = metadata.get('cairn-outcome')[0] === 'NOT_APPLIED' ? 1 : 3;
+  const details = [
+    ['google.rpc.ErrorInfo', Buffer.from([10, reason.length, ...Buffer.from(reason)])],
+    ['cairn.v1.WriteFailure', Buffer.of(8, outcome)],
+  ].map(([type, value]) => ({ type_url: `type.googleapis.com/${type}`, value }));
+  return { code, message, details };
 }
 
 /** Forwards each new connection to `node`, and holds it while there is none. */

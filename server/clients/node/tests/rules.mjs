@@ -44,7 +44,7 @@ describe('a bundle without node_modules', () => {
     }
     async function main(store) {
       const deltas = [0n, 1n, -1n, 2n ** 31n, 2n ** 35n + 1n, 2n ** 63n - 1n, -(2n ** 63n)];
-      const many = [...deltas, ...deltas, ...deltas]; // enough for a batch
+      const many = [...deltas, ...deltas, ...deltas]; // enough to share a message
       const sums = await Promise.all(many.map((delta) => store.increment('a', delta)));
       const { token } = await store.lock('a', { ttlMillis: 600000 });
       const { version, ttlMillis } = await store.getEntry('a');
@@ -109,15 +109,105 @@ describe('an overload', () => {
   });
 });
 
-describe('batches', () => {
-  test('do not depend on the timeout', async (t) => {
+describe('the stream', () => {
+  const streams = (node) => node.calls.filter(({ method }) => method === 'Pipeline').length;
+
+  test('carries a thousand calls, one after the other or at once', async (t) => {
     const node = await Node.start(t);
-    const store = connect(t, node, 5000);
-    await parallel(2000, () => store.get('a').catch(ignore));
-    assert(node.calls.length < 500, `${node.calls.length} calls`);
+    const store = connect(t, node);
+    for (let i = 0; i < 20; i++) {
+      await store.put('a', `${await store.multiGet(['a'])}`);
+      await store.transact((tx) => tx.increment('a'));
+    }
+    const before = node.messages;
+    await parallel(1000, () => store.get('a'));
+    assert(node.messages - before < 100, `${node.messages - before} messages`);
+    const separate = node.calls.filter(({ method }) => !/Pipeline|Describe|Check/.test(method));
+    equal(separate, []);
+    assert(streams(node) <= 2, `${streams(node)} streams`); // one, unless an attempt times out
   });
 
-  test('give a request all of a short timeout', async (t) => {
+  test("stays within the node's limits for a stream and a message", async (t) => {
+    const node = await Node.start(t);
+    node.limits.maxMessageBytes = 4096;
+    node.maxUnansweredBytes = 64 << 10;
+    const { Pipeline } = node;
+    let [mostInStream, mostInMessage] = [0, 0];
+    node.Pipeline = (_, call) => {
+      let bytes = 0;
+      call.on('data', ({ operations }) => {
+        const added = operations.reduce((sum, { put }) => sum + (put?.value.length ?? 0), 0);
+        mostInMessage = Math.max(mostInMessage, added);
+        mostInStream = Math.max(mostInStream, (bytes += added + 128 * operations.length));
+      });
+      Pipeline.call(node, _, call);
+    };
+    const store = connect(t, node);
+    await parallel(200, (i) => store.put('a', Buffer.alloc(i === 7 ? 4000 : 1000)));
+    assert(mostInMessage <= 4096 && mostInStream <= 64 << 10, `${[mostInMessage, mostInStream]}`);
+  });
+
+  test('that breaks leaves writes in doubt, which are repeated with their ids', async (t) => {
+    const node = await Node.start(t);
+    const store = connect(t, node);
+    const breakOnce = (reason) => () => {
+      delete node.Put;
+      for (const call of node.pipelines) call.emit('error', refusal(reason));
+      return NEVER;
+    };
+    node.Put = breakOnce('SHUTTING_DOWN');
+    await store.put('a', '1');
+    const [first, second] = node.requests('Put').map(({ writeId }) => writeId);
+    equal(second, { ...first, attempt: 2 });
+    node.Put = breakOnce('INVALID_OPERATION');
+    await fails('INVALID_OPERATION', store.put('a', '1'), 'UNKNOWN');
+  });
+
+  test('that is refused has applied nothing', async (t) => {
+    const node = await Node.start(t);
+    const store = connect(t, node);
+    node.maxUnansweredBytes = 64 << 10;
+    await store.put('a', Buffer.alloc(32_000));
+    node.Pipeline = () => Promise.reject(refusal('PERMISSION_DENIED'));
+    // These soon need a new stream, while the offset for their write ids is still fresh.
+    await until(() =>
+      store.put('a', Buffer.alloc(32_000)).then(ignore, (error) => {
+        equal([error.reason, error.outcome], ['PERMISSION_DENIED', 'NOT_APPLIED']);
+        return true;
+      }),
+    );
+  });
+
+  test('lets an idle process end, even if the node never ends its side', async (t) => {
+    const node = await Node.start(t);
+    const { Pipeline } = node;
+    node.Pipeline = (_, call) => Pipeline.call(node, _, Object.assign(call, { end: ignore }));
+    const program = `require('cairn-client').connect({ endpoints: '${node.address}' }).get('a').then(console.log)`;
+    const cwd = import.meta.dirname;
+    equal((await promisify(execFile)(process.execPath, ['-e', program], { cwd })).stdout, 'node\n');
+  });
+
+  test('has fewer reads in flight while their values are large', async (t) => {
+    const node = await Node.start(t);
+    const store = connect(t, node);
+    async function inFlightAfter(bytes) {
+      node.Get = () => ({ value: { data: Buffer.alloc(bytes) } });
+      await parallel(20, () => store.get('a'));
+      let held = 0;
+      const { promise: gate, resolve: open } = Promise.withResolvers();
+      node.Get = () => (held++, gate);
+      const reads = parallel(600, () => store.get('a'));
+      await store.exists('a', EVENTUAL); // it follows them on the stream
+      const seen = held;
+      open();
+      await reads;
+      return seen;
+    }
+    equal(await inFlightAfter(100), 512);
+    assert((await inFlightAfter(1 << 20)) < 20);
+  });
+
+  test('gives a request all of a short timeout', async (t) => {
     const node = await Node.start(t);
     const store = connect(t, node, 240);
     const answer = node.Pipeline;
@@ -131,7 +221,7 @@ describe('batches', () => {
     await until(() => parallel(20, () => store.get('a')).then(() => longest > 200, ignore));
   });
 
-  test('keep the timeout of each request', async (t) => {
+  test('keeps the timeout of each request', async (t) => {
     const node = await Node.start(t);
     const store = connect(t, node);
     await store.get('a');
@@ -157,6 +247,25 @@ describe('many keys', () => {
     equal([await store.multiGet(keys), await store.multiGet([])], [expected, []]);
     equal(Math.max(...node.requests('MultiGet').map(({ keys }) => keys.length)), 40);
     await fails(TypeError, store.multiGet('key'));
+  });
+
+  test('with large values are refused only once', async (t) => {
+    const node = await Node.start(t);
+    node.limits.maxMessageBytes = 40_000;
+    let [refusals, bytes] = [0, 1000];
+    node.MultiGet = ({ keys }) => {
+      if (keys.length * bytes > 40_000) throw (refusals++, refusal('ANSWER_TOO_LARGE'));
+      return { values: keys.map(() => ({ value: { data: Buffer.alloc(bytes) } })) };
+    };
+    const store = connect(t, node);
+    const read = () => store.multiGet(Array(100).fill('a'));
+    for (let i = 0; i < 3; i++) equal((await read()).length, 100);
+    equal(refusals, 1);
+    bytes = 10;
+    await read();
+    const before = node.requests('MultiGet').length;
+    await read();
+    equal(node.requests('MultiGet').length, before + 1);
   });
 
   test('are written in a transaction for each shard, and the last value wins', async (t) => {
