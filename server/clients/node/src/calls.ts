@@ -92,7 +92,18 @@ export class Calls {
     return answer.values;
   }
 
-  #repeat<M extends 'Get' | 'Exists' | 'MultiGet' | 'Txn'>(
+  async readPage(
+    request: Request<'Page'> & { range: Range; consistency: number },
+    scope: Scope,
+  ): Promise<Response<'Page'>> {
+    const { offsets } = this.nodes;
+    if (request.consistency === SESSION) request.seen = offsets.forSession(request.range);
+    const answer = await this.#repeat('Page', request, request.consistency, scope);
+    if (answer.read) offsets.onRange(answer.read, required(answer.header));
+    return answer;
+  }
+
+  #repeat<M extends 'Get' | 'Exists' | 'MultiGet' | 'Page' | 'Txn'>(
     method: M,
     request: Request<M>,
     consistency: number,

@@ -6,7 +6,7 @@ import { Calls } from './calls';
 import { CairnError, required } from './errors';
 import { Lock, type TransactOptions } from './lock';
 import { fromLong, toLong } from './long';
-import type { Request } from './messages';
+import type { Request, Response } from './messages';
 import { Nodes } from './nodes';
 import type {
   ClearOptions,
@@ -21,6 +21,7 @@ import type {
   PutOptions,
   ReadOptions,
   ScanOptions,
+  TryIncrementOptions,
   TupleRange,
   WatchOptions,
   WriteOptions,
@@ -46,6 +47,8 @@ const LEVEL_OPTIONS = ['level', ...CALL_OPTIONS] as const;
 const CONDITION_OPTIONS = ['ifVersion', 'ifValue', ...CALL_OPTIONS] as const;
 const DELETE_OPTIONS = [...CONDITION_OPTIONS, 'ifPresent', 'level'] as const;
 const PUT_OPTIONS = ['ttlMillis', 'keepExpiry', 'ifAbsent', ...DELETE_OPTIONS] as const;
+const INCREMENT_OPTIONS = ['ttlMillis', ...CALL_OPTIONS] as const;
+const LEAST_INT64 = -(2n ** 63n);
 const WATCH_OPTIONS = [...RANGE_OPTIONS, 'snapshot', 'cursor', ...CALL_OPTIONS] as const;
 
 /** Returns a client, which opens its connection with the first call. */
@@ -72,6 +75,16 @@ export interface Entry<T = string> {
 /** A stored key that was asked for by a tuple. */
 export interface TupleEntry<T = string> extends Omit<Entry<T>, 'key'> {
   key: Tuple;
+}
+
+/** The result of `tryIncrement`. */
+export interface IncrementResult<N = number> {
+  /** False if the sum would have been out of bounds, so that nothing was written. */
+  applied: boolean;
+  /** The sum if it was applied, and otherwise the counter's value. */
+  value: N;
+  /** The approximate time left, or undefined without an expiry. */
+  ttlMillis: number | undefined;
 }
 
 /** A client of one cluster; get it from `connect`. It returns keys and values as `T`. */
@@ -181,20 +194,37 @@ export class Client<T = string> {
     delta: number | bigint = 1,
     options: IncrementOptions = {},
   ): Promise<number | bigint> {
-    const scope = check.call(options, ['ttlMillis', ...CALL_OPTIONS]);
-    const request = {
-      key: encode(key, 'key'),
-      delta: toLong(check.int64(delta, 'delta')),
-      ttlMillis: check.ttl(options.ttlMillis),
+    const scope = check.call(options, INCREMENT_OPTIONS);
+    const request = incrementOf(key, delta, options);
+    return counterOf(await this.#calls.write('Increment', request, scope), delta);
+  }
+
+  /** Adds to a counter unless the sum would be out of bounds, all in one atomic call. */
+  tryIncrement(key: Data, delta?: number, options?: TryIncrementOptions): Promise<IncrementResult>;
+  tryIncrement(
+    key: Data,
+    delta: bigint,
+    options?: TryIncrementOptions,
+  ): Promise<IncrementResult<bigint>>;
+  async tryIncrement(
+    key: Data,
+    delta: number | bigint = 1,
+    options: TryIncrementOptions = {},
+  ): Promise<IncrementResult<number | bigint>> {
+    const scope = check.call(options, ['min', 'max', ...INCREMENT_OPTIONS]);
+    const request = incrementOf(key, delta, options);
+    // With a bound, a node of release 0.7 refuses the call, instead of leaving out the time left.
+    const min = 'min' in options ? check.int64(options.min, 'min') : LEAST_INT64;
+    const max = 'max' in options ? check.int64(options.max, 'max') : undefined;
+    if (max !== undefined && min > max) throw new RangeError('min must not be greater than max');
+    request.min = toLong(min);
+    if (max !== undefined) request.max = toLong(max);
+    const answer = await this.#calls.write('Increment', request, scope);
+    return {
+      applied: !answer.notMet,
+      value: counterOf(answer, delta),
+      ttlMillis: Number(fromLong(answer.ttlMillis)) || undefined,
     };
-    const sum = fromLong((await this.#calls.write('Increment', request, scope)).value);
-    if (typeof delta === 'bigint') return sum;
-    if (Number.isSafeInteger(Number(sum))) return Number(sum);
-    throw new CairnError(
-      'UNSAFE_INTEGER',
-      `The counter is now ${sum}, which a number cannot hold: pass the delta as a bigint.`,
-      'APPLIED',
-    );
   }
 
   /** Lets the key expire after this time. Returns false if it is absent or the condition fails. */
@@ -309,6 +339,30 @@ export class Client<T = string> {
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
+}
+
+function incrementOf(
+  key: Data,
+  delta: unknown,
+  options: IncrementOptions,
+): Request<'Increment'> & { key: Buffer } {
+  return {
+    key: encode(key, 'key'),
+    delta: toLong(check.int64(delta, 'delta')),
+    ttlMillis: check.ttl(options.ttlMillis),
+  };
+}
+
+/** Returns the counter's value, in the type of the delta. */
+function counterOf({ value, notMet }: Response<'Increment'>, delta: number | bigint) {
+  const exact = fromLong(value);
+  if (typeof delta === 'bigint') return exact;
+  if (Number.isSafeInteger(Number(exact))) return Number(exact);
+  throw new CairnError(
+    'UNSAFE_INTEGER',
+    `The counter is now ${exact}, which a number cannot hold: pass the delta as a bigint.`,
+    notMet ? 'NOT_APPLIED' : 'APPLIED',
+  );
 }
 
 function scanOf(options: ScanOptions, keysOnly: boolean): Scan {

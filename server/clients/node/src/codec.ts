@@ -43,13 +43,17 @@ export function parse<M>(type: string, data: Buffer): M {
   return (types.get(type) as Type).decode(new ExactReader(data)) as M;
 }
 
+/** The last short ASCII string of each length. */
+const recentStrings = new Array<string | undefined>(64).fill(undefined);
+
 class ExactReader extends Reader {
   declare buf: Buffer;
 
   override uint64(): Long & { unsigned: boolean } {
     const value = { low: 0, high: 0, unsigned: true };
     for (let shift = 0; shift < 64; shift += 7) {
-      const byte = this.buf.readUInt8(this.pos++);
+      const byte = this.buf[this.pos++];
+      if (byte === undefined) throw new RangeError('an integer is cut short');
       const bits = byte & 0x7f;
       if (shift < 32) value.low |= bits << shift;
       if (shift >= 28) value.high |= shift === 28 ? bits >>> 4 : bits << (shift - 32);
@@ -75,6 +79,20 @@ class ExactReader extends Reader {
   }
 
   override string(): string {
-    return this.bytes().toString();
+    const length = this.uint32();
+    const start = this.pos;
+    this.skip(length);
+    // Each response names the cluster and the node, and comparing costs less than decoding.
+    const recent = recentStrings[length];
+    let same = 0;
+    while (recent && same < length && recent.charCodeAt(same) === this.buf[start + same]) same++;
+    if (recent && same === length) return recent;
+    const text = this.buf.toString('utf8', start, this.pos);
+    if (length < 64 && /^[ -~]*$/.test(text)) recentStrings[length] = text;
+    return text;
+  }
+
+  override stringVerify(): string {
+    return this.string();
   }
 }

@@ -1,5 +1,5 @@
 export { connect } from './client';
-export type { Client, Entry, TupleEntry } from './client';
+export type { Client, Entry, IncrementResult, TupleEntry } from './client';
 export { CairnError, PutAllError } from './errors';
 export type { Outcome } from './errors';
 export type { Lock, TransactOptions } from './lock';

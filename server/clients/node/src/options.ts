@@ -64,6 +64,12 @@ export interface IncrementOptions extends CallOptions {
   ttlMillis?: number;
 }
 
+/** The bounds are inclusive. An explicit `undefined` throws. */
+export interface TryIncrementOptions extends IncrementOptions {
+  min?: number | bigint;
+  max?: number | bigint;
+}
+
 /** The keys with a prefix, or from `start` up to but excluding `end`. */
 export interface KeyRange {
   /** A tuple matches whole parts only. */

@@ -18,6 +18,7 @@ export const FIELDS: Partial<Record<Method, Field>> = {
   Increment: 'increment',
   SetExpiry: 'setExpiry',
   Txn: 'txn',
+  Page: 'page',
 };
 /** What a node counts for an operation besides its request. */
 export const OPERATION_BYTES = 160;
@@ -74,7 +75,7 @@ export class Pipeline {
     this.#link = link;
     call.on('metadata', () => (this.#wasAccepted = true));
     call.on('data', (data: Buffer) => this.#onMessage(data));
-    call.on('error', (error) => this.#fail(link.translate(error)));
+    call.on('error', (error: grpc.ServiceError) => this.#fail(link.translate(error)));
     call.on('end', () => this.#fail(link.translate({ details: 'The node has ended the stream.' })));
   }
 

@@ -6,8 +6,12 @@ import type { Calls } from './calls';
 import { CairnError, required, requireFailure } from './errors';
 import { toLong } from './long';
 import type { Response, Stream } from './messages';
-import type { Range } from './range';
+import { Range } from './range';
 import type { Entry, Seen } from './wire';
+
+const MAX_PAGE_ENTRIES = 1000;
+/** The entries are too large for a page, or the node is of release 0.7. */
+const NEEDS_STREAM = ['ANSWER_TOO_LARGE', 'UNIMPLEMENTED', 'INVALID_OPERATION'];
 
 export interface Scan extends Scope {
   range: Range;
@@ -28,10 +32,32 @@ export interface Chunk {
   read: Seen | null;
 }
 
+/** Reads a short scan in pages, which cost and wait like gets, and any other as a stream. */
 export async function* scan(calls: Calls, options: Scan): AsyncGenerator<Chunk> {
+  const { reverse, consistency, keysOnly, timeoutMillis, signal } = options;
+  let { range, after, limit } = options;
+  if (limit === 0 || range.isEmpty()) return;
+  while (limit <= MAX_PAGE_ENTRIES && consistency !== ONE_MOMENT) {
+    const request = { range, after, limit, reverse, consistency, keysOnly };
+    const deadline = timeoutMillis ? performance.now() + timeoutMillis : options.deadline;
+    let page;
+    try {
+      page = await calls.readPage(request, { deadline, signal });
+    } catch (error) {
+      if (error instanceof CairnError && NEEDS_STREAM.includes(error.reason)) break;
+      throw error;
+    }
+    yield page;
+    limit -= page.entries.length;
+    if (!page.rest || limit === 0) return;
+    [range, after] = [new Range(page.rest.start, page.rest.end), undefined];
+  }
+  yield* streamed(calls, { ...options, range, after, limit });
+}
+
+async function* streamed(calls: Calls, options: Scan): AsyncGenerator<Chunk> {
   const { range, reverse, consistency, keysOnly, timeoutMillis, deadline, signal } = options;
   let { after, limit } = options;
-  if (limit === 0 || range.isEmpty()) return;
   const { offsets } = calls.nodes;
   const seen = consistency === SESSION ? offsets.forSession(range) : [];
   const attempts = calls.attempts(timeoutMillis ?? calls.leftMillis(deadline), undefined, signal);

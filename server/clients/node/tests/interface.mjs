@@ -1,16 +1,17 @@
 // Prints the public interface of the built package. A new option only adds a line.
 import ts from 'typescript';
 
-const program = ts.createProgram(['dist/index.d.ts'], { types: [], noLib: true });
+const files = ['index', 'express-session', 'keyv'].map((name) => `dist/${name}.d.ts`);
+const program = ts.createProgram(files, { types: [], noLib: true });
 const checker = program.getTypeChecker();
-const index = checker.getSymbolAtLocation(program.getSourceFile('dist/index.d.ts'));
+const modules = files.map((file) => checker.getSymbolAtLocation(program.getSourceFile(file)));
 const text = (node) =>
   node
     .getText()
     .replace(/\s+/g, ' ')
     .replace(/^export declare |;$/g, '');
 
-for (const exported of checker.getExportsOfModule(index)) {
+for (const exported of modules.flatMap((each) => checker.getExportsOfModule(each))) {
   const symbol =
     exported.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(exported) : exported;
   const [declaration] = symbol.declarations;

@@ -122,6 +122,10 @@ export class Node {
     call.end();
   }
 
+  Page({ range }) {
+    return { entries: [{ key: range.start, value: {} }] };
+  }
+
   /** Each watch gets one change from each node, whose key is the node's name. */
   Watch({ cursor: given }, call) {
     const cursor = Buffer.from(`${given} ${this.name}`);

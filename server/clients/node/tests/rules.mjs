@@ -187,6 +187,20 @@ describe('the stream', () => {
     equal((await promisify(execFile)(process.execPath, ['-e', program], { cwd })).stdout, 'node\n');
   });
 
+  test('is not held up by scans that the program has paused', async (t) => {
+    const node = await Node.start(t);
+    const store = connect(t, node);
+    const entries = [{ key: Buffer.from('a'), value: { data: Buffer.alloc(300_000) } }];
+    const written = [];
+    node.Scan = (_, call) => {
+      for (let i = 0; i < 60; i++) call.write({ entries }, () => written.push(i));
+    };
+    await parallel(2, () => store.scan().next());
+    await until(() => written.length > 30); // more than the connection's window
+    equal(await store.get('a'), 'node');
+    equal(node.requests('Describe').length, 1);
+  });
+
   test('has fewer reads in flight while their values are large', async (t) => {
     const node = await Node.start(t);
     const store = connect(t, node);
@@ -303,6 +317,32 @@ describe('many keys', () => {
     await fails('OUTSIDE_RETRY_WINDOW', connect(t, node).putAll(entries), 'UNKNOWN');
     equal(node.requests('Put'), []);
   });
+});
+
+describe('a short scan', () => {
+  const keysOf = (store) =>
+    Array.fromAsync(store.scan({ prefix: 'a', after: 'a0', limit: 5 }), ({ key }) => key);
+
+  test('needs no call of its own', async (t) => {
+    const node = await Node.start(t);
+    const store = connect(t, node);
+    equal(await parallel(200, () => keysOf(store)), Array(200).fill(['a']));
+    assert(node.calls.length < 10, `${node.calls.length} calls`);
+  });
+
+  for (const reason of ['ANSWER_TOO_LARGE', 'INVALID_OPERATION']) {
+    test(`streams what is left after ${reason}`, async (t) => {
+      const node = await Node.start(t);
+      const [key, start, end] = ['a1', 'a2', 'b'].map((each) => Buffer.from(each));
+      node.Page = ({ after }) => {
+        if (after.length === 0) throw refusal(reason);
+        return { entries: [{ key, value: {} }], rest: { start, end } };
+      };
+      equal(await keysOf(connect(t, node)), ['a1', 'a2']);
+      const [{ limit, after }] = node.requests('Scan');
+      equal([limit, after.length], ['4', 0]);
+    });
+  }
 });
 
 describe('a transaction', () => {
@@ -605,7 +645,7 @@ describe('connections', { concurrency: true }, () => {
     const short = { timeoutMillis: 50 };
     const calls = [
       ...['get', 'getEntry', 'exists', 'delete', 'removeExpiry'].map((m) => store[m]('a', short)),
-      ...['increment', 'setExpiry'].map((method) => store[method]('a', 1, short)),
+      ...['increment', 'tryIncrement', 'setExpiry'].map((method) => store[method]('a', 1, short)),
       ...['scan', 'keys'].map((method) => store[method](short).next()),
       store.put('a', '1', short),
       store.multiGet(['a'], short),
@@ -683,7 +723,7 @@ describe('a signal', () => {
 
   const everyCall = (store, options) => [
     ...['get', 'getEntry', 'exists', 'delete', 'removeExpiry'].map((m) => store[m]('a', options)),
-    ...['increment', 'setExpiry'].map((method) => store[method]('a', 1, options)),
+    ...['increment', 'tryIncrement', 'setExpiry'].map((method) => store[method]('a', 1, options)),
     ...['scan', 'keys'].map((method) => store[method](options).next()),
     store.scan({ limit: 1, ...options }).next(),
     store.put('a', '1', options),

@@ -83,6 +83,14 @@ const scenarios = {
     equal(await store.exists(A, { level: 'session' }), false);
     const add = (delta) => store.increment(B, delta);
     equal([await add(0), await add(5), await add(-5), await add(-1)], [0, 5, 0, -1]);
+    const take = (delta, bounds) => store.tryIncrement(P + 'tokens', delta, { ...LONG, ...bounds });
+    equal(await take(1, { max: 0 }), { applied: false, value: 0, ttlMillis: undefined });
+    const taken = await parallel(50, () => take(1, { max: 20 }));
+    equal(taken.filter(({ applied }) => applied).length, 20);
+    assert(
+      taken.every(({ applied, value, ttlMillis }) => (applied || value === 20) && ttlMillis > 0),
+    );
+    equal([(await take(-21n, { min: 0 })).value, (await take(-20, { min: 0n })).value], [20n, 0]);
     for (const one of ENDPOINTS.map((endpoint) => connect(endpoint))) {
       for (let i = 0; i < 5; i++)
         equal(`${await one.increment(A)}`, await one.get(A, { level: 'session' }));
@@ -110,6 +118,8 @@ const scenarios = {
     equal(await store.multiGet(inOneBuffer()), ['new', '3']);
     const tooLargeForOneResponse = await store.binary.multiGet([Z, Z, Z, Z, Z, A]);
     equal(tooLargeForOneResponse, [...Array(5).fill(large), Buffer.from('1')]);
+    await store.putAll([...'12'].map((n) => [P + 'large' + n, large]));
+    equal(await names(store.scan({ prefix: P + 'large', limit: 9 })), 'large1large2');
     let runs = 0;
     const read = await store.transact(async (tx) => {
       tx.put(B, 'own');
@@ -161,6 +171,11 @@ const scenarios = {
     await fails(RangeError, store.put(A, '2', { level: 'session' }));
     for (const delta of [1.5, NaN, 2 ** 53, 2n ** 63n])
       await fails(RangeError, store.increment(A, delta));
+    await fails(RangeError, store.tryIncrement(A, 1, { min: 3, max: 2 }));
+    await fails(TypeError, store.tryIncrement(A, 1, { max: undefined }));
+    await fails(TypeError, store.tryIncrement(A, { max: 1 }));
+    await fails(TypeError, store.increment(A, 1, { max: 1 }));
+    await fails(TypeError, stored({ after: 1 }));
     await fails(RangeError, stored({ limit: -1 }));
     for (const range of [undefined, P, {}, { prefix: '' }, { prefix: undefined }, { start: A }]) {
       await fails(TypeError, store.clear(range));

@@ -11,7 +11,7 @@ const VALUES = { NULL: null, LARGE: Buffer.alloc((1 << 20) + 1) };
 
 export async function runTable(store) {
   const table = JSON.parse(readFileSync(process.env.TABLE, 'utf8'));
-  for (const [part, play] of Object.entries({ bulk, transactions })) {
+  for (const [part, play] of Object.entries({ bulk, transactions, scans })) {
     for (const row of table[part]) {
       await store.clear({ prefix: P });
       await play(store, row);
@@ -111,6 +111,30 @@ async function putAll(words, reuses) {
     }
   }
   await own.putAll(entries()).finally(() => own.close());
+}
+
+async function scans(store, { own, found, stored: expected, ...options }) {
+  const keys = ['a', 'b1', 'b2', 'b3', 'n', 'z'].map((key) => P + key);
+  await store.putAll(keys.map((key) => [key, '1']));
+  for (const name of ['prefix', 'start', 'end', 'after'])
+    if (name in options) options[name] = P + options[name];
+  const [pairs, seen] = await store.transact(async (tx) => {
+    for (const [write, key] of own?.split(' ').map((step) => step.split(':')) ?? []) {
+      if (write === 'put') tx.put(P + key, '2');
+      else tx[write](write === 'clear' ? { prefix: P + key } : P + key);
+    }
+    return [await tx.scan(options), await tx.multiGet(keys)];
+  });
+  const wanted = found ? found.split(' ').map((key) => P + key) : [];
+  const values = await store.multiGet(wanted);
+  equal([options, pairs], [options, wanted.map((key, i) => [key, values[i]])]);
+  equal(seen, await store.multiGet(keys));
+  if (own) return equal(await stored(store), expected);
+  // As a stream, and in pages.
+  for (const each of [options, { limit: 1000, ...options }]) {
+    equal([each, await Array.fromAsync(store.scan(each), ({ key }) => key)], [each, wanted]);
+    equal([each, await Array.fromAsync(store.keys(each))], [each, wanted]);
+  }
 }
 
 async function transactions(store, row) {
