@@ -287,6 +287,21 @@ class NodeStreamTest {
     assertThat(byHand.operations().get(0).getTimeoutMillis()).isBetween(900, 1001);
   }
 
+  /** A node admits a read only behind as much work as it can serve within the read's timeout. */
+  @Test
+  void aRefusedReadOffersToWaitLongerSoThatNewCallsCannotStarveIt() {
+    CompletableFuture<?> get = async.get(KEY);
+    PipelineAnswer.Builder refusal =
+        PipelineAnswer.newBuilder()
+            .setId(byHand.operations().getFirst().getId())
+            .setFailure(FakeNode.status(io.cairn.api.Failure.OVERLOADED).toAnswer());
+    byHand.stream().onNext(PipelineResponse.newBuilder().addAnswers(refusal).build());
+
+    org.awaitility.Awaitility.await().until(() -> byHand.operations().size() == 2);
+    assertThat(byHand.operations().get(1).getTimeoutMillis()).isBetween(1500, 2001);
+    get.cancel(true);
+  }
+
   @Test
   void aStreamThatEndsIsReplacedByTheNextOperation() {
     CompletableFuture<?> get = async.get(KEY);

@@ -62,6 +62,13 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
   /** The number of attempts that have timed out. Later attempts get more time. */
   private int timeouts;
 
+  /**
+   * The number of attempts that were refused as overloaded. Later attempts get more time after
+   * these too, because a queue refuses a call whose time is too short for it. Otherwise new calls
+   * could take every free place, and keep this one out until its deadline.
+   */
+  private int refusals;
+
   /** True if an attempt may have been applied, or may still be. Always false for a read. */
   private boolean maybeApplied;
 
@@ -312,7 +319,7 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
     long nanos =
         rpc.retryRule() == RetryRule.WRITE_ONCE // no other attempt follows a timeout
             ? options.requestTimeout().toNanos()
-            : options.attemptNanos(attempts, timeouts);
+            : options.attemptNanos(attempts, timeouts + refusals);
     return Math.min(nanos, leftNanos());
   }
 
@@ -475,6 +482,7 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
       return;
     }
     lastFailure = failure;
+    refusals += failure.failure() == Failure.OVERLOADED ? 1 : 0;
     if (client.isClosed()) {
       fail(Failures.closedMeanwhile(), cause);
       return;

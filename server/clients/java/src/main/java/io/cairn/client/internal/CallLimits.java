@@ -30,7 +30,7 @@ public interface CallLimits {
    * attempt has the whole request timeout.
    *
    * @param attempt counted from 1
-   * @param timeouts the number of earlier attempts that timed out
+   * @param timeouts the number of earlier attempts whose time was too short
    */
   default long attemptNanos(int attempt, int timeouts) {
     return attempt >= maxAttempts()
