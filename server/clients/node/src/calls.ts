@@ -21,6 +21,8 @@ type WriteRequest<M extends Write> = Request<M> & {
 };
 
 const MAX_CALLS = 512;
+/** Responses are assumed to be large at first, so that a first burst cannot ask for gigabytes. */
+const FIRST_RESPONSE_BYTES = 128 << 10;
 
 /** Reads and idempotent writes, in terms of wire messages. */
 export class Calls {
@@ -65,7 +67,11 @@ export class Calls {
   }
 
   #window(windows: Window[], consistency = STRONG): Window {
-    return (windows[consistency] ??= new Window(this.timeoutMillis, MAX_CALLS));
+    return (windows[consistency] ??= new Window(
+      this.timeoutMillis,
+      MAX_CALLS,
+      FIRST_RESPONSE_BYTES,
+    ));
   }
 
   async read<M extends 'Get' | 'Exists'>(

@@ -55,10 +55,17 @@ export class Tuple {
   toString(): string {
     const parts = this.parts.map((part) => {
       if (typeof part === 'object') return `0x${Buffer.from(part).toString('hex')}`;
-      return typeof part === 'string' ? JSON.stringify(part) : `${part}`;
+      return typeof part === 'string' ? quoted(part) : `${part}`;
     });
     return `(${parts.join(', ')})`;
   }
+}
+
+/** Also escapes the invisible characters that JSON allows, which could disguise a key. */
+function quoted(text: string): string {
+  const escape = (unit: string) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  const invisible = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu;
+  return JSON.stringify(text).replace(invisible, (it) => it.split('').map(escape).join(''));
 }
 
 function normalized(part: unknown): TuplePart {

@@ -26,13 +26,14 @@ export class Window {
   #width: number;
   #calls = 0;
   #bytes = 0;
-  /** A moving average. It starts high, so that a first burst cannot ask for gigabytes. */
-  #responseBytes = 128 << 10;
+  /** A moving average. */
+  #responseBytes: number;
   #first?: Waiter;
   #last?: Waiter;
   #succeededAt = 0;
 
-  constructor(timeoutMillis: number, width: number) {
+  constructor(timeoutMillis: number, width: number, responseBytes = 0) {
+    this.#responseBytes = responseBytes;
     this.#timeoutMillis = timeoutMillis;
     this.#width = width;
   }

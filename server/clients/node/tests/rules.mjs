@@ -472,11 +472,11 @@ describe('transactions of one client', () => {
     let read = 0;
     const meet = (i) =>
       store.transact(async (tx) => {
-        await tx.get(i < 20 ? 'shared' : `own${i}`);
-        if (++read === 50) resolve();
+        await tx.get(i < 200 ? 'shared' : `own${i}`);
+        if (++read === 250) resolve();
         await allHaveRead;
       });
-    await parallel(50, meet);
+    await parallel(250, meet);
     const nested = async (tx) => (await tx.get('a'), await add('a'));
     await parallel(10, () => store.transact(nested));
     equal(await store.get('a'), '10');

@@ -297,7 +297,7 @@ const scenarios = {
     equal(await scanBeside('z', { limit: 9 }), 'cnxz');
     equal(await scanBeside('o', { limit: 1, reverse: true }), 'x');
     equal(await scanBeside('z', { limit: 1, reverse: true }), 'z');
-    equal(await scanBeside('a', { limit: 2, after: P + 'c' }), 'nx');
+    equal(await scanBeside('d', { limit: 2, after: P + 'd' }), 'nx');
     equal(await scanBeside('d', { limit: 2, after: P + 'c' }), 'dn');
     equal(await scanBeside('z', { after: P + 'x', reverse: true }), 'nc');
     equal(await scanBeside('o', { after: P + 'x', reverse: true }), 'onc');
