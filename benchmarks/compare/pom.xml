@@ -17,6 +17,8 @@
     <module>cairn</module>
     <module>etcd</module>
     <module>redis</module>
+    <module>embedded</module>
+    <module>spring</module>
   </modules>
 
   <properties>
@@ -25,6 +27,8 @@
     <jetcd.version>0.8.7</jetcd.version>
     <lettuce.version>7.9.0.RELEASE</lettuce.version>
     <lettuce.netty.version>4.2.22.Final</lettuce.netty.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
+    <spring-session.version>4.2.0</spring-session.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <picocli.version>4.7.7</picocli.version>
     <jspecify.version>1.0.1</jspecify.version>

@@ -17,6 +17,9 @@ public record Turn(
     double medianMicros,
     ProcessorTime.Used nodes,
     ProcessorTime.Used client) {
+  /** The processors that the compilers of warm processes use at most. */
+  public static final double QUIET_COMPILERS = 0.05;
+
   /** A load that returns after its last answer. */
   public interface Load {
     Timeline run() throws IOException, InterruptedException;
@@ -58,7 +61,7 @@ public record Turn(
     return client.workNanos() / 1e3 / answered;
   }
 
-  /** Returns how many processors the compilers used. Warm processes stay below 0.05. */
+  /** Returns how many processors the compilers used. */
   public double compilers() {
     return (double) (nodes.compilerNanos() + client.compilerNanos()) / nanos;
   }

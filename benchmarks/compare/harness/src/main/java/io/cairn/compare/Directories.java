@@ -1,5 +1,6 @@
 package io.cairn.compare;
 
+import io.cairn.compare.process.Children;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -10,7 +11,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /** Creates and deletes the directory for all data. */
-final class Directories {
+public final class Directories {
   private static final Set<String> IN_MEMORY = Set.of("tmpfs", "ramfs");
 
   private Directories() {}
@@ -20,7 +21,7 @@ final class Directories {
    *
    * @throws IllegalArgumentException if it would be in memory, where fsyncing a file costs nothing
    */
-  static Path onDisk(Path parent) throws IOException {
+  public static Path onDisk(Path parent) throws IOException {
     Files.createDirectories(parent);
     String type = Files.getFileStore(parent).type();
     if (IN_MEMORY.contains(type)) {
@@ -30,8 +31,23 @@ final class Directories {
     return Files.createTempDirectory(parent, "run-");
   }
 
+  /**
+   * Returns the processes that use a directory. They and the directory end with this process, also
+   * on Ctrl-C and after a failure.
+   */
+  public static Children childrenIn(Path directory) {
+    Children children = new Children();
+    Runtime.getRuntime()
+        .addShutdownHook(
+            new Thread(() -> {
+              children.close();
+              delete(directory);
+            }));
+    return children;
+  }
+
   /** Deletes a directory with its contents, if it exists. */
-  static void delete(Path directory) {
+  public static void delete(Path directory) {
     if (!Files.exists(directory)) {
       return;
     }

@@ -28,7 +28,7 @@ final class LargeData {
   private final Path directory;
   private final Map<Side, KeptData> kept = new LinkedHashMap<>();
 
-  LargeData(Options options, Options.Large large, List<Side> sides) {
+  LargeData(Options options, Options.Large large) {
     this.large = large;
     this.dataset = options.dataset(large.valueBytes());
     this.directory =
@@ -39,6 +39,9 @@ final class LargeData {
                     + "x"
                     + dataset.valueBytes()
                     + (dataset.hasLongKeys() ? "-long-keys" : ""));
+  }
+
+  static void requireOwnFolders(List<Side> sides) {
     if (sides.stream().map(Side::folder).distinct().count() < sides.size()) {
       throw new IllegalArgumentException(
           "two sides would use the same data; give one its own with SIDE@FOLDER");
@@ -58,6 +61,12 @@ final class LargeData {
     data.prepare(writes(session), large.age());
     Activity.awaitRest(session.processes());
     return session;
+  }
+
+  /** Frees the folder of a side that has stopped. */
+  void release(Side side) throws IOException {
+    of(side).close();
+    kept.remove(side);
   }
 
   private KeptData.Writes writes(Session session) {

@@ -1,6 +1,7 @@
 package io.cairn.compare;
 
 import io.cairn.compare.Options.Command;
+import io.cairn.compare.interfaces.Interfaces;
 import io.cairn.compare.process.Children;
 import io.cairn.compare.process.Fsyncs;
 import io.cairn.compare.report.Machine;
@@ -16,9 +17,12 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * The main class, which {@code benchmarks/compare/run} starts after it has built and installed
@@ -28,7 +32,18 @@ public final class Main {
   private static final int USAGE = 2;
   private static final int READ_LEASE_MILLIS = 300;
 
-  private Main() {}
+  private final Installation installation;
+  private final Command command;
+  private final List<String> arguments;
+
+  /** By their folders. */
+  private final Map<Path, Report> reports = new LinkedHashMap<>();
+
+  private Main(Installation installation, Command command, List<String> arguments) {
+    this.installation = installation;
+    this.command = command;
+    this.arguments = arguments;
+  }
 
   /**
    * Runs the comparison. Exit code 0: done, 1: it failed, 2: wrong command line.
@@ -52,6 +67,10 @@ public final class Main {
 
   private static void run(Path home, Path cairn, List<String> arguments)
       throws IOException, InterruptedException {
+    if (arguments.indexOf("interfaces") == 0) {
+      Interfaces.run(home, cairn, arguments.subList(1, arguments.size()));
+      return;
+    }
     boolean outage =
         !arguments.isEmpty() && Set.of("failover", "restart").contains(arguments.get(0));
     Command command =
@@ -65,43 +84,27 @@ public final class Main {
             command);
     Path directory = Directories.onDisk(options.directory());
     Installation installation = new Installation(home, cairn, directory);
-    Children children = new Children();
-    // Cleans up also on Ctrl-C and after a failure.
-    Runtime.getRuntime()
-        .addShutdownHook(
-            new Thread(() -> {
-              children.close();
-              Directories.delete(directory);
-            }));
-    List<Store> stores = stores(installation, options);
+    Children children = Directories.childrenIn(directory);
     if (!outage) {
-      List<Side> sides =
-          options.sides().stream()
-              .distinct()
-              .map(text -> Side.parse(text, stores, options))
-              .toList();
-      Report report =
-          new Report(
-              options.output(),
-              about(arguments, sides.stream().map(Side::store).toList(), directory));
+      Main main = new Main(installation, command, arguments);
       Fsyncs fsyncs = Fsyncs.preload(children, home, directory);
       for (int nodes : options.nodes()) {
-        List<Workload> loads =
-            command == Command.PLAIN
-                ? Workload.preset(options, nodes).stream()
-                    .filter(load -> sides.stream().anyMatch(load::suits))
-                    .toList()
-                : options.workloads(options.loads(), nodes);
-        if (!loads.isEmpty() || command == Command.LARGE) {
-          new SideBySide(options, nodes, sides, loads, fsyncs, report).run(children, directory);
+        Plan plan = main.plan(List.of(), nodes);
+        if (!plan.loads().isEmpty() || command == Command.LARGE) {
+          new SideBySide(plan, nodes, children, fsyncs)
+              .run(directory, more -> main.plan(more, nodes));
         }
       }
-      System.out.print(report.text());
-      report.requireNoFailure();
+      for (Report report : main.reports.values()) {
+        System.out.print(report.text());
+        report.requireNoFailure();
+      }
       return;
     }
     List<Store> both =
-        stores.stream().filter(one -> Set.of("cairn", "etcd").contains(one.name())).toList();
+        stores(installation, options).stream()
+            .filter(one -> Set.of("cairn", "etcd").contains(one.name()))
+            .toList();
     Outages outages = new Outages(children, directory, options.rounds());
     List<String> report = about(arguments, both, directory);
     report.add("");
@@ -110,6 +113,32 @@ public final class Main {
     Files.createDirectories(options.output());
     Files.write(options.output().resolve(arguments.get(0) + ".md"), report);
     report.forEach(System.out::println);
+  }
+
+  /** Returns the plan of the command line with further options, which override those in it. */
+  private Plan plan(List<String> further, int nodes) throws IOException {
+    List<String> all = Stream.concat(arguments.stream(), further.stream()).toList();
+    Options options =
+        Options.parse(
+            all.subList(command == Command.PLAIN ? 0 : 1, all.size()),
+            installation.home(),
+            command);
+    List<Store> stores = stores(installation, options);
+    List<Side> sides =
+        options.sides().stream().distinct().map(text -> Side.parse(text, stores, options)).toList();
+    Report report = reports.get(options.output());
+    if (report == null) {
+      List<Store> used = sides.stream().map(Side::store).toList();
+      report = new Report(options.output(), about(all, used, installation.temporary()));
+      reports.put(options.output(), report);
+    }
+    List<Workload> loads =
+        command == Command.PLAIN
+            ? Workload.preset(options, nodes).stream()
+                .filter(load -> sides.stream().anyMatch(load::suits))
+                .toList()
+            : options.workloads(options.loads(), nodes);
+    return new Plan(options, sides, loads, report);
   }
 
   private static List<Store> stores(Installation installation, Options options) {

@@ -4,7 +4,6 @@ import io.cairn.compare.client.Measured;
 import io.cairn.compare.process.Activity;
 import io.cairn.compare.process.Children;
 import io.cairn.compare.process.Fsyncs;
-import io.cairn.compare.report.Report;
 import io.cairn.compare.servers.CairnStore;
 import io.cairn.timing.ProcessorTime;
 import io.cairn.timing.Turn;
@@ -28,9 +27,6 @@ import org.jspecify.annotations.Nullable;
  * other.
  */
 final class SideBySide {
-  /** The processors that the compilers of a warm side use at most. */
-  private static final double QUIET_COMPILERS = 0.05;
-
   private static final int MAX_TURNS_IN_A_ROW = 8;
 
   private static final long UNMEASURED_MILLIS = 1_000;
@@ -43,79 +39,41 @@ final class SideBySide {
 
   private static final long SLOW_DISK_MICROS = 1_000;
 
-  private final Options options;
-  private final List<Side> sides;
-  private final List<Workload> loads;
+  private final Children children;
   private final Fsyncs fsyncs;
   private final int nodes;
   private final Map<Side, Session> sessions = new HashMap<>();
-  private final Report report;
   private final @Nullable LargeData large;
+  private Plan plan;
 
   /** From 1 on while the turns count; otherwise 0. */
   private int round;
 
   private @Nullable Side active;
 
-  SideBySide(
-      Options options,
-      int nodes,
-      List<Side> sides,
-      List<Workload> loads,
-      Fsyncs fsyncs,
-      Report report) {
-    this.report = report;
-    this.options = options;
-    this.sides =
-        sides.stream()
-            .filter(side -> loads.isEmpty() || loads.stream().anyMatch(load -> load.suits(side)))
-            .toList();
-    this.large =
-        options.large() == null ? null : new LargeData(options, options.large(), this.sides);
-    this.loads = loads;
+  /** True if the active side has had no load since it was seen at rest. */
+  private boolean isAtRest;
+
+  SideBySide(Plan plan, int nodes, Children children, Fsyncs fsyncs) {
+    Options options = plan.options();
+    this.plan = plan;
+    this.large = options.large() == null ? null : new LargeData(options, options.large());
+    this.children = children;
     this.fsyncs = fsyncs;
     this.nodes = nodes;
-    requireSides(loads);
-  }
-
-  private void requireSides(List<Workload> loads) {
-    for (Workload load : loads) {
-      if (sidesOf(load).isEmpty()) {
-        throw new IllegalArgumentException("no side can run " + load.name());
-      }
-    }
   }
 
   /** Measures, and writes the report after each round. */
-  void run(Children children, Path directory) throws IOException, InterruptedException {
-    for (Side side : sides) {
-      System.err.println("starting " + side.name());
-      activate(side);
-      if (large != null) {
-        sessions.put(side, large.start(children, side));
-        continue;
-      }
-      Path empty = directory.resolve("side-" + sessions.size());
-      sessions.put(side, new Session(children, side.store(), empty, nodes, null));
-      for (int bytes :
-          loads.stream()
-              .filter(load -> load.suits(side))
-              .map(load -> load.work().valueBytes())
-              .distinct()
-              .toList()) {
-        session(side).fill("", options.keyCount(), bytes);
-      }
-    }
-    if (large != null) {
-      report.put("data at the start", large.describe());
-    }
-    measure(loads);
-    if (options.large() != null && options.large().stays()) {
-      measureInput();
-    }
+  void run(Path directory, Plan.Source further) throws IOException, InterruptedException {
     if (large == null) {
-      report.put(nodes == 1 ? "counts of one node" : "counts", count());
+      startEmpty(directory);
+      measure(plan.loads());
+      plan.report().put(nodes == 1 ? "counts of one node" : "counts", count());
     } else {
+      measureLarge(large, plan);
+      if (Objects.requireNonNull(plan.options().large()).stays()) {
+        measureInput(large, further);
+      }
       for (Session session : sessions.values()) {
         session.stop();
       }
@@ -123,14 +81,55 @@ final class SideBySide {
     sessions.values().forEach(Session::close);
   }
 
-  /** Measures the loads in each line of the standard input, until that ends. */
-  private void measureInput() throws IOException, InterruptedException {
+  private void startEmpty(Path directory) throws IOException, InterruptedException {
+    for (Side side : plan.sides()) {
+      System.err.println("starting " + side.name());
+      Path empty = directory.resolve("side-" + sessions.size());
+      sessions.put(side, new Session(children, side.store(), empty, nodes, null));
+      for (int bytes :
+          plan.loads().stream()
+              .filter(load -> load.suits(side))
+              .map(load -> load.work().valueBytes())
+              .distinct()
+              .toList()) {
+        session(side).fill("", plan.options().keyCount(), bytes);
+      }
+    }
+  }
+
+  /** A side of the plan before stays as it is, unless one of the next plan needs its data. */
+  private void measureLarge(LargeData data, Plan next) throws IOException, InterruptedException {
+    LargeData.requireOwnFolders(next.sides());
+    plan = next;
+    for (Side side : plan.sides()) {
+      if (sessions.containsKey(side)) {
+        continue;
+      }
+      for (Side other : List.copyOf(sessions.keySet())) {
+        if (other.folder().equals(side.folder())) {
+          activate(other);
+          session(other).stop();
+          sessions.remove(other);
+          data.release(other);
+          active = null;
+        }
+      }
+      System.err.println("starting " + side.name());
+      activate(side);
+      sessions.put(side, data.start(children, side));
+    }
+    plan.report().put("data at the start", data.describe());
+    measure(plan.loads());
+  }
+
+  /** Measures the loads, or follows the options, in each line of the standard input. */
+  private void measureInput(LargeData data, Plan.Source further)
+      throws IOException, InterruptedException {
     String prompt = "waiting for loads\n";
     for (String line = IO.readln(prompt); line != null; line = IO.readln(prompt)) {
+      String options = line.startsWith("--") ? line : "--loads " + line;
       try {
-        List<Workload> more = options.workloads(List.of(line.strip().split(",", -1)), nodes);
-        requireSides(more);
-        measure(more);
+        measureLarge(data, further.with(List.of(options.strip().split(" +", -1))));
       } catch (IllegalArgumentException wrong) {
         System.err.println(wrong.getMessage());
       }
@@ -143,14 +142,14 @@ final class SideBySide {
     for (Workload load : loads) {
       Turns turns = new Turns();
       for (Side side : sidesOf(load)) {
-        report.forget(load.section(), load.label(side), load.work());
+        plan.report().forget(load.section(), load.label(side), load.work());
         turns.add(side.name(), () -> turn(side, load));
       }
       all.put(load, turns);
     }
-    for (round = 1; round <= options.rounds(); round++) {
+    for (round = 1; round <= plan.options().rounds(); round++) {
       for (Map.Entry<Workload, Turns> each : all.entrySet()) {
-        report.put(each.getKey().name(), table(each.getKey(), each.getValue().run(1)));
+        plan.report().put(each.getKey().name(), table(each.getKey(), each.getValue().run(1)));
       }
     }
     round = 0;
@@ -162,10 +161,10 @@ final class SideBySide {
   private void warmUp(List<Workload> loads) throws IOException, InterruptedException {
     long began = System.nanoTime();
     Map<Side, Double> cold = new LinkedHashMap<>();
-    long endNanos = began + options.warmUpMillis() * 1_000_000;
+    long endNanos = began + plan.options().warmUpMillis() * 1_000_000;
     long millis = 0;
-    sides.forEach(side -> cold.put(side, 1.0));
-    while (!cold.isEmpty() && millis < options.warmUpMillis()) {
+    plan.sides().forEach(side -> cold.put(side, 1.0));
+    while (!cold.isEmpty() && millis < plan.options().warmUpMillis()) {
       for (Map.Entry<Side, Double> each : cold.entrySet()) {
         DoubleSummaryStatistics compilers = new DoubleSummaryStatistics();
         for (Workload load : loads) {
@@ -175,7 +174,7 @@ final class SideBySide {
         }
         each.setValue(compilers.getAverage());
       }
-      cold.values().removeIf(compilers -> compilers < QUIET_COMPILERS);
+      cold.values().removeIf(compilers -> compilers < Turn.QUIET_COMPILERS);
       millis = (System.nanoTime() - began) / 1_000_000;
     }
     List<String> lines = new ArrayList<>(List.of("warmed up for " + millis / 1_000 + " s"));
@@ -187,7 +186,7 @@ final class SideBySide {
                 side.name(),
                 compilers)));
     lines.forEach(System.err::println);
-    report.put("warm-up", String.join("\n", lines));
+    plan.report().put("warm-up", String.join("\n", lines));
   }
 
   /**
@@ -201,7 +200,7 @@ final class SideBySide {
     for (int turns = 1;
         turns < MAX_TURNS_IN_A_ROW
             && System.nanoTime() - endNanos < 0
-            && last >= 2 * QUIET_COMPILERS;
+            && last >= 2 * Turn.QUIET_COMPILERS;
         turns++) {
       last = turn(side, load).compilers();
     }
@@ -214,13 +213,21 @@ final class SideBySide {
       return;
     }
     if (active != null) {
-      Activity.awaitRest(servers(active));
+      awaitRest(active);
       session(active).pause();
     }
     active = side;
     if (sessions.containsKey(side)) {
       session(side).resume();
     }
+    isAtRest = true; // resuming waits for that, and so does starting
+  }
+
+  /** Returns the nanoseconds for which the active side was still busy. */
+  private long awaitRest(Side side) throws IOException, InterruptedException {
+    long busyNanos = isAtRest ? 0 : Activity.awaitRest(servers(side));
+    isAtRest = true;
+    return busyNanos;
   }
 
   private Turn turn(Side side, Workload load) throws IOException, InterruptedException {
@@ -236,14 +243,14 @@ final class SideBySide {
     boolean isCharged = large != null && round > 0;
     activate(side);
     if (isCharged) {
-      Activity.awaitRest(servers(side)); // after the warm-up
+      awaitRest(side); // after the warm-up
       System.err.println("round " + round + ": " + load.name() + " on " + side.name());
     }
     ProcessorTime ofClient = new ProcessorTime(List.of(client(side, load)));
     Activity ofNodes = new Activity(servers(side));
     Measured result = runLoad(side, load);
     ProcessorTime.Used client = ofClient.usedSince();
-    long debtNanos = isCharged ? Activity.awaitRest(servers(side)) : 0;
+    long debtNanos = isCharged ? awaitRest(side) : 0;
     Activity.Used used = ofNodes.usedSince();
     if (isCharged && load.operation().writtenKeys() == 0 && used.hasCompacted()) {
       String event =
@@ -258,8 +265,10 @@ final class SideBySide {
     if (round > 0) {
       double seconds = (used.processor().workNanos() + client.workNanos()) / 1e9;
       Sample.Costs costs = costsOrNull(side, used, debtNanos);
-      report.add(
-          new Sample(load.section(), load.label(side), load.work(), round, result, seconds, costs));
+      plan.report()
+          .add(
+              new Sample(
+                  load.section(), load.label(side), load.work(), round, result, seconds, costs));
     }
     if (large != null) {
       large.onLoad(side, load, result);
@@ -287,13 +296,21 @@ final class SideBySide {
   }
 
   private Measured runLoad(Side side, Workload load) throws IOException, InterruptedException {
+    isAtRest = false;
     fsyncs.delayEach(load.hasSlowDisk() ? SLOW_DISK_MICROS : 0);
     Work work = round > 0 ? load.work() : load.work().forWarmUp();
     long unmeasured = large == null ? UNMEASURED_MILLIS : UNMEASURED_LARGE_MILLIS;
-    long millis = round > 0 ? options.windowMillis() : Math.min(unmeasured, options.windowMillis());
+    long millis =
+        round > 0
+            ? plan.options().windowMillis()
+            : Math.min(unmeasured, plan.options().windowMillis());
     return session(side)
         .run(
-            load.variant(side), load.operation(), work, options.dataset(work.valueBytes()), millis);
+            load.variant(side),
+            load.operation(),
+            work,
+            plan.options().dataset(work.valueBytes()),
+            millis);
   }
 
   /** Relates each side of this build to the earlier ones, and to all other builds and stores. */
@@ -304,10 +321,10 @@ final class SideBySide {
             here.get(side).isThisBuild() && (other < side || !here.get(other).isThisBuild()));
     List<String> lines = new ArrayList<>(List.of(table.stripTrailing()));
     List<String> labels = here.stream().map(load::label).toList();
-    labels.forEach(label -> lines.add(report.latencies(load.section(), label, load.work())));
+    labels.forEach(label -> lines.add(plan.report().latencies(load.section(), label, load.work())));
     if (large != null) {
-      lines.add(report.costs(load.section(), labels, load.work()));
-      sides.stream()
+      lines.add(plan.report().costs(load.section(), labels, load.work()));
+      plan.sides().stream()
           .filter(side -> !load.suits(side))
           .forEach(side -> lines.add(side.name() + ": not measured"));
     }
@@ -317,7 +334,7 @@ final class SideBySide {
   /** Counts in turns of their own, because reading the metrics would wake the compilers. */
   private String count() throws IOException, InterruptedException {
     List<String> lines = new ArrayList<>(List.of(Counts.HEADING));
-    for (Workload load : loads) {
+    for (Workload load : plan.loads()) {
       for (Side side : sidesOf(load)) {
         if (side.store() instanceof CairnStore && load.work().perSecond() == 0) {
           List<ProcessHandle> processes = new ArrayList<>(servers(side));
@@ -333,7 +350,7 @@ final class SideBySide {
   }
 
   private List<Side> sidesOf(Workload load) {
-    return sides.stream().filter(load::suits).toList();
+    return plan.sides().stream().filter(load::suits).toList();
   }
 
   private Session session(Side side) {

@@ -2,6 +2,7 @@ package io.cairn.compare.cairn;
 
 import io.cairn.client.AsyncCairnClient;
 import io.cairn.client.CairnClient;
+import io.cairn.client.CairnClientBuilder;
 import io.cairn.client.Condition;
 import io.cairn.client.ConsistencyLevel;
 import io.cairn.client.KeyRange;
@@ -13,17 +14,21 @@ import io.cairn.client.Watch;
 import io.cairn.client.WatchOptions;
 import io.cairn.compare.client.Call;
 import io.cairn.compare.client.Client;
+import io.cairn.compare.client.Entries;
 import io.cairn.compare.client.Entry;
+import io.cairn.compare.client.Feature;
 import io.cairn.compare.client.GroupCall;
 import io.cairn.compare.client.Operation;
 import io.cairn.compare.client.Target;
 import io.cairn.compare.client.WatchedPuts;
 import io.cairn.v1.DescribeResponse;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -33,22 +38,32 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CairnTarget implements Target {
   private final CairnClient client;
-  private final List<String> endpoints;
+  private final CairnFeatures features;
+  private final int nodes;
   private final WatchedPuts watched = new WatchedPuts();
   private @Nullable Watch watch;
 
-  private CairnTarget(List<String> endpoints, String variant) {
-    this.endpoints = endpoints;
-    this.client =
+  /** {@code connect} makes the further clients that compete for a lock. */
+  public CairnTarget(int nodes, CairnClient client, Supplier<CairnClient> connect) {
+    this.nodes = nodes;
+    this.client = client;
+    this.features = new CairnFeatures(client, connect);
+  }
+
+  private static Target connect(List<String> endpoints, String variant) {
+    CairnClientBuilder builder =
         CairnClient.builder()
             .endpoints(String.join(",", endpoints))
-            .pipelining(!variant.equals("unary"))
-            .build();
+            .pipelining(!variant.equals("unary"));
+    if (Target.authorityOrNull(variant) instanceof Path authority) {
+      builder.tls(authority);
+    }
+    return new CairnTarget(endpoints.size(), builder.build(), builder::build);
   }
 
   /** Runs the client's process. */
   public static void main(String[] args) throws Exception {
-    Client.run(args, CairnTarget::new);
+    Client.run(args, CairnTarget::connect);
   }
 
   @Override
@@ -127,7 +142,7 @@ public final class CairnTarget implements Target {
     };
   }
 
-  private static boolean hasValues(List<Entry> expected, List<@Nullable VersionedValue> found) {
+  static boolean hasValues(List<Entry> expected, List<@Nullable VersionedValue> found) {
     return IntStream.range(0, expected.size())
         .allMatch(i -> {
           VersionedValue one = found.get(i);
@@ -170,6 +185,11 @@ public final class CairnTarget implements Target {
   }
 
   @Override
+  public Feature open(String feature, int threads, Entries entries) {
+    return features.open(feature, threads, entries);
+  }
+
+  @Override
   public void endLoad() {
     if (watch != null) {
       watch.close();
@@ -182,7 +202,7 @@ public final class CairnTarget implements Target {
     DescribeResponse cluster = client.describe();
     if (cluster.getShardsCount() == 0
         || cluster.getShardsList().stream()
-            .anyMatch(shard -> shard.getInSyncReplicasCount() < endpoints.size())) {
+            .anyMatch(shard -> shard.getInSyncReplicasCount() < nodes)) {
       return false;
     }
     client.put(new byte[] {'r'}, new byte[0]);

@@ -1,7 +1,9 @@
 package io.cairn.compare.etcd;
 
 import io.cairn.compare.client.Call;
+import io.cairn.compare.client.Entries;
 import io.cairn.compare.client.Entry;
+import io.cairn.compare.client.Feature;
 import io.cairn.compare.client.GroupCall;
 import io.cairn.compare.client.Operation;
 import io.cairn.compare.client.Target;
@@ -40,6 +42,7 @@ public final class EtcdTarget implements Target {
   private final Client members;
   private final WatchedPuts watched = new WatchedPuts();
   private Watch.@Nullable Watcher watcher;
+  private @Nullable EtcdFeatures features;
 
   /** Created once the leader is known. */
   private @Nullable Client leaderClient;
@@ -129,7 +132,7 @@ public final class EtcdTarget implements Target {
     };
   }
 
-  private static List<Entry> entries(GetResponse got) {
+  static List<Entry> entries(GetResponse got) {
     return got.getKvs().stream()
         .map(row -> new Entry(row.getKey().getBytes(), row.getValue().getBytes()))
         .toList();
@@ -187,6 +190,15 @@ public final class EtcdTarget implements Target {
       leaderClient = client;
     }
     return client;
+  }
+
+  @Override
+  public Feature open(String feature, int threads, Entries entries) throws Exception {
+    if (features == null) {
+      List<String> leader = List.of("http://" + leader());
+      features = new EtcdFeatures(client(), () -> connect(leader));
+    }
+    return features.open(feature, threads, entries);
   }
 
   @Override

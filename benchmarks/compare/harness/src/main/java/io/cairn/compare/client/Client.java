@@ -7,6 +7,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
@@ -14,6 +17,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * The process of one client. Reads one command a line from its input, and answers each with a line
  * that begins with {@link #MARK}. Ends when its input ends.
+ *
+ * <p>The drivers for Node.js and Python obey these of its commands too:
+ *
+ * <ul>
+ *   <li>{@code ready SECONDS} waits for the servers.
+ *   <li>{@code version} names the libraries.
+ *   <li>{@code open FEATURE IN_FLIGHT DATASET} prepares one of the features of {@link Target#open}.
+ *   <li>{@code time MILLIS} repeats its call, and answers with a {@link Measured}.
+ *   <li>{@code close} ends what {@code open} has set up.
+ * </ul>
  */
 public final class Client {
   /** Marks an answer to a command, because libraries may print other lines. */
@@ -25,7 +38,16 @@ public final class Client {
   private final List<String> endpoints;
   private final String variant;
   private final Map<String, IntSupplier> keys = new HashMap<>();
-  private final Target target;
+  private final Map<Dataset, Entries> entries = new HashMap<>();
+
+  /** Keeps its threads between two turns, so that the harness can read their CPU time. */
+  private final ExecutorService pool = Executors.newCachedThreadPool();
+
+  private Target target;
+  private @Nullable Opened opened;
+
+  /** The arguments of {@code open}. An asynchronous load needs no feature. */
+  private record Opened(String name, int inFlight, Dataset data, @Nullable Feature feature) {}
 
   private Client(Target.Factory factory, List<String> endpoints, String variant) throws Exception {
     this.factory = factory;
@@ -45,12 +67,17 @@ public final class Client {
     BufferedReader input =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     @Nullable String line;
+    // Some clients leave threads behind that would keep the process alive, also after a failure.
+    Thread.currentThread()
+        .setUncaughtExceptionHandler((_, failure) -> {
+          failure.printStackTrace(System.err);
+          Runtime.getRuntime().halt(1);
+        });
     while ((line = input.readLine()) != null) {
       String answer = client.obey(line.split(" ", -1));
       client.target.endLoad();
       say(answer);
     }
-    // Some clients leave threads behind that would keep the process alive.
     Runtime.getRuntime().halt(0);
   }
 
@@ -91,6 +118,22 @@ public final class Client {
                 Long.parseLong(words[6]))
             .toLine();
       }
+      case "version" -> {
+        return target.version();
+      }
+      case "open" -> open(words[1], Integer.parseInt(words[2]), Dataset.parse(words[3]));
+      case "time" -> {
+        return time(Objects.requireNonNull(opened), Long.parseLong(words[1])).toLine();
+      }
+      case "close" -> {
+        if (Objects.requireNonNull(opened).feature instanceof Feature feature) {
+          feature.close();
+        }
+      }
+      case "connect" -> {
+        target.close();
+        target = factory.connect(List.of(words[1]), variant);
+      }
       case "failover" -> {
         return Long.toString(new Failover(target, data("1000", "128")).killLeader(words[1]));
       }
@@ -99,6 +142,31 @@ public final class Client {
       default -> throw new IllegalArgumentException("unknown command: " + words[0]);
     }
     return "done";
+  }
+
+  private void open(String name, int inFlight, Dataset data) throws Exception {
+    Feature feature =
+        name.startsWith("async-")
+            ? null
+            : target.open(name, inFlight, entries.computeIfAbsent(data, Entries::of));
+    opened = new Opened(name, inFlight, data, feature);
+  }
+
+  private Measured time(Opened load, long millis) throws Exception {
+    if (load.feature != null) {
+      return Load.measure(load.feature, pool, load.inFlight, millis);
+    }
+    Call call =
+        target.call(load.name.equals("async-get") ? Operation.STRONG_GET : Operation.STRONG_PUT);
+    Entries all = entries.computeIfAbsent(load.data, Entries::of);
+    return Load.measure(
+        (_, answer) -> {
+          Entry entry = all.any();
+          call.start(entry.key(), entry.value(), answer);
+        },
+        load.inFlight,
+        0,
+        millis);
   }
 
   private static Dataset data(String keyCount, String valueBytes) {

@@ -8,7 +8,10 @@ import io.cairn.rig.load.Schedule;
 import io.cairn.rig.load.Timeline;
 import io.cairn.timing.Lanes;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.function.IntSupplier;
+import java.util.stream.IntStream;
 
 /** Generates load on a store: puts all keys once, or repeats one operation for a given time. */
 final class Load {
@@ -19,8 +22,6 @@ final class Load {
 
   /** The most keys in a group. etcd accepts no more in a transaction. */
   private static final int GROUP_KEYS = 128;
-
-  private static final int MULTI_GET_KEYS = 100;
 
   private Load() {}
 
@@ -77,7 +78,7 @@ final class Load {
       Target target, Operation operation, Dataset data, IntSupplier keys, Work work, long millis)
       throws Exception {
     if (operation == Operation.MULTI_GET) {
-      int size = Math.min(MULTI_GET_KEYS, work.keysOf(data.size()));
+      int size = Math.min(Entries.MULTI_GET_KEYS, work.keysOf(data.size()));
       return measure(
           groups(target.groupCall(operation), data, keys, size),
           work.inFlight(),
@@ -152,6 +153,38 @@ final class Load {
       sent.await();
       loop.finish();
     }
+    return end(window);
+  }
+
+  /** Repeats a feature's call on so many threads, each of which makes at least one. */
+  static Measured measure(Feature feature, ExecutorService pool, int threads, long windowMillis)
+      throws InterruptedException {
+    Timeline window = new Timeline(System.nanoTime());
+    long endNanos = System.nanoTime() + windowMillis * 1_000_000;
+    pool.invokeAll(
+        IntStream.range(0, threads)
+            .mapToObj(thread -> Executors.callable(() -> repeat(feature, thread, window, endNanos)))
+            .toList());
+    return end(window);
+  }
+
+  private static void repeat(Feature feature, int thread, Timeline window, long endNanos) {
+    try {
+      long nowNanos = System.nanoTime();
+      do {
+        long beganNanos = nowNanos;
+        if (!feature.call(thread)) {
+          throw new IllegalStateException("a call has a wrong result");
+        }
+        nowNanos = System.nanoTime();
+        window.onAnswer(nowNanos, nowNanos - beganNanos);
+      } while (nowNanos - endNanos < 0);
+    } catch (Exception | LinkageError failed) {
+      window.onFailure(System.nanoTime(), failed);
+    }
+  }
+
+  private static Measured end(Timeline window) {
     window.end(System.nanoTime());
     if (window.failed() > 0) {
       System.err.println(

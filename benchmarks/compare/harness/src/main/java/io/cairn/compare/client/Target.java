@@ -1,6 +1,8 @@
 package io.cairn.compare.client;
 
+import java.nio.file.Path;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** A store, through its own client. */
 public interface Target extends AutoCloseable {
@@ -15,6 +17,11 @@ public interface Target extends AutoCloseable {
      * @param variant how to use the client, where there is more than one way
      */
     Target connect(List<String> endpoints, String variant) throws Exception;
+  }
+
+  /** Returns the certificate authority that the variant "tls=FILE" names. */
+  static @Nullable Path authorityOrNull(String variant) {
+    return variant.startsWith("tls=") ? Path.of(variant.substring("tls=".length())) : null;
   }
 
   /**
@@ -33,6 +40,34 @@ public interface Target extends AutoCloseable {
    */
   default GroupCall groupCall(Operation operation) throws Exception {
     throw new IllegalArgumentException("there is no call for " + operation);
+  }
+
+  /**
+   * Prepares a feature for {@code run interfaces}. Each call checks its result.
+   *
+   * <ul>
+   *   <li>get, put, increment, bounded-increment: one random key
+   *   <li>multi-get: 100 random keys
+   *   <li>page, scan: 10 or 1,000 entries from a random key on
+   *   <li>put-all: all entries, by the client's fastest bulk write
+   *   <li>transact: reads two random keys, and writes them back
+   *   <li>lock: see {@link Contention}
+   *   <li>watch, watchers: see {@link Watchers}
+   *   <li>session-read, cache-get, cache-put: through a framework's interface
+   * </ul>
+   *
+   * The features async-get and async-put are those of {@link #call}.
+   *
+   * @param threads how many threads will call
+   * @throws IllegalArgumentException if the store has no match
+   */
+  default Feature open(String feature, int threads, Entries entries) throws Exception {
+    throw new IllegalArgumentException("there is no feature " + feature);
+  }
+
+  /** Names the libraries that the store's own version does not. */
+  default String version() {
+    return "Java " + Runtime.version();
   }
 
   /** Ends what a call has set up, because an open watch would slow down the next load. */

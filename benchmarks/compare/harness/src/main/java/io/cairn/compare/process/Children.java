@@ -67,6 +67,11 @@ public final class Children {
     cleanUps.add(cleanUp);
   }
 
+  /** True once the harness is shutting down. */
+  public synchronized boolean isClosed() {
+    return closed;
+  }
+
   /** Kills all processes and prevents new ones. */
   public synchronized void close() {
     closed = true;

@@ -82,6 +82,7 @@ public final class ClientProcess {
       throw child.failure("does not answer \"" + command + "\"");
     }
     if (answer.equals(ENDED)) {
+      child.kill(); // waits for its end, so that no further command waits for an answer
       throw child.failure("ended while it did \"" + command + "\"");
     }
     return answer;

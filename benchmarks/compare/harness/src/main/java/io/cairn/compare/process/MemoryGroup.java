@@ -36,7 +36,7 @@ record MemoryGroup(Path folder, boolean isVersion2) {
   /** Creates the group, without swap. A limit of 0 only counts the memory. */
   void create(int limitMib) throws IOException {
     try {
-      Files.createDirectory(folder);
+      Files.createDirectories(folder); // an earlier side may have had the same data
       if (limitMib > 0) {
         Files.writeString(
             folder.resolve(isVersion2 ? "memory.max" : "memory.limit_in_bytes"),

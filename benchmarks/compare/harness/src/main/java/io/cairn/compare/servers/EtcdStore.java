@@ -62,6 +62,21 @@ public record EtcdStore(Installation installation) implements Store {
     return servers;
   }
 
+  /** Prepares the directory of a single node from a snapshot. From 3.6 on, etcdutl does that. */
+  public void restore(Path snapshot, Path directory) throws IOException, InterruptedException {
+    String peer = url(Ports.of(directory, 2).get(1));
+    Installation.run(
+        "sh",
+        "-c",
+        "exec \"$(command -v etcdutl || echo etcdctl)\" snapshot restore \"$@\"",
+        "sh",
+        snapshot.toString(),
+        "--name=node-0",
+        "--data-dir=" + directory.resolve("node-0"),
+        "--initial-advertise-peer-urls=" + peer,
+        "--initial-cluster=node-0=" + peer);
+  }
+
   /** etcd keeps an index of all keys in its heap, and maps its whole database. */
   @Override
   public Limits limits(Limits asked) {

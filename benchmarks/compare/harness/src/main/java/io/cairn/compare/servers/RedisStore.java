@@ -9,13 +9,18 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Redis or Valkey with an append-only file that is fsynced before each answer, on replicas
- * too. The first server is the master. Snapshots are off, because they would cost time and add no
- * safety.
+ * Redis or Valkey with an append-only file that is fsynced before each answer, on replicas too. The
+ * first server is the master. Snapshots are off, because they would cost time and add no safety.
  *
  * @param product "Redis" or "Valkey"
+ * @param tls the lines that name the certificate and its key; none for plain text
  */
-public record RedisStore(Installation installation, String product) implements Store {
+public record RedisStore(Installation installation, String product, List<String> tls)
+    implements Store {
+
+  public RedisStore(Installation installation, String product) {
+    this(installation, product, List.of());
+  }
 
   @Override
   public String name() {
@@ -46,7 +51,12 @@ public record RedisStore(Installation installation, String product) implements S
       Path data = Files.createDirectories(directory.resolve("node-" + i));
       List<String> lines = new ArrayList<>();
       lines.add("bind " + Ports.HOST);
-      lines.add("port " + ports.get(i));
+      if (tls.isEmpty()) {
+        lines.add("port " + ports.get(i));
+      } else {
+        lines.addAll(List.of("port 0", "tls-port " + ports.get(i), "tls-auth-clients no"));
+        lines.addAll(tls);
+      }
       lines.add("dir " + data);
       lines.add("appendonly yes");
       lines.add("appendfsync always");

@@ -43,7 +43,7 @@ public final class KvrocksTarget implements Target {
   private final Batches gets;
 
   private KvrocksTarget(List<String> endpoints, String variant) {
-    this.master = new Master(endpoints);
+    this.master = new Master(endpoints, variant);
     this.writers = master.connect(WRITERS);
     this.readers = master.connect(READERS);
     this.puts = new Batches(writers, MSET_KEYS, Master.setAll(master.replicas()));

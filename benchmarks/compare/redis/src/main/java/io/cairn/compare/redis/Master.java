@@ -1,15 +1,19 @@
 package io.cairn.compare.redis;
 
 import io.cairn.compare.client.Entry;
+import io.cairn.compare.client.Target;
+import io.lettuce.core.ClientOptions;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisFuture;
 import io.lettuce.core.RedisURI;
+import io.lettuce.core.SslOptions;
 import io.lettuce.core.api.StatefulRedisConnection;
 import io.lettuce.core.api.async.RedisAsyncCommands;
 import io.lettuce.core.codec.ByteArrayCodec;
 import io.lettuce.core.resource.ClientResources;
 import io.lettuce.core.resource.NettyCustomizer;
 import io.netty.channel.Channel;
+import java.nio.file.Path;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Objects;
@@ -36,7 +40,7 @@ final class Master implements AutoCloseable {
   private final int replicas;
 
   /** The first endpoint is the master's. */
-  Master(List<String> endpoints) {
+  Master(List<String> endpoints, String variant) {
     this.resources =
         ClientResources.builder()
             .nettyCustomizer(
@@ -47,7 +51,13 @@ final class Master implements AutoCloseable {
                   }
                 })
             .build();
-    this.client = RedisClient.create(resources, RedisURI.create("redis://" + endpoints.get(0)));
+    Path authority = Target.authorityOrNull(variant);
+    String scheme = authority == null ? "redis://" : "rediss://";
+    this.client = RedisClient.create(resources, RedisURI.create(scheme + endpoints.get(0)));
+    if (authority != null) {
+      SslOptions trust = SslOptions.builder().trustManager(authority.toFile()).build();
+      client.setOptions(ClientOptions.builder().sslOptions(trust).build());
+    }
     this.replicas = endpoints.size() - 1;
   }
 
@@ -59,8 +69,13 @@ final class Master implements AutoCloseable {
     return Stream.generate(this::connect).limit(count).toList();
   }
 
+  /** Returns a connection that sends each command at once. */
+  StatefulRedisConnection<byte[], byte[]> connectPlain() {
+    return client.connect(ByteArrayCodec.INSTANCE);
+  }
+
   private Connection connect() {
-    StatefulRedisConnection<byte[], byte[]> connection = client.connect(ByteArrayCodec.INSTANCE);
+    StatefulRedisConnection<byte[], byte[]> connection = connectPlain();
     return new Connection(connection, Objects.requireNonNull(newestChannel.get()).eventLoop());
   }
 

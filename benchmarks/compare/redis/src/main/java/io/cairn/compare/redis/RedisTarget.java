@@ -2,7 +2,9 @@ package io.cairn.compare.redis;
 
 import io.cairn.compare.client.Call;
 import io.cairn.compare.client.Client;
+import io.cairn.compare.client.Entries;
 import io.cairn.compare.client.Entry;
+import io.cairn.compare.client.Feature;
 import io.cairn.compare.client.GroupCall;
 import io.cairn.compare.client.Operation;
 import io.cairn.compare.client.Target;
@@ -23,12 +25,14 @@ public final class RedisTarget implements Target {
           + " else return 0 end";
 
   private final Master master;
+  private final RedisFeatures features;
   private final Connection writer;
   private final List<Connection> readers;
   private final AtomicInteger gets = new AtomicInteger();
 
   private RedisTarget(List<String> endpoints, String variant) {
-    this.master = new Master(endpoints);
+    this.master = new Master(endpoints, variant);
+    this.features = new RedisFeatures(master);
     this.writer = master.connect(1).get(0);
     this.readers = master.connect(2);
   }
@@ -74,6 +78,11 @@ public final class RedisTarget implements Target {
       case PUT_TWO, PUT_ALL -> writes(Master.setAll(master.replicas()));
       default -> throw new IllegalArgumentException("there is no call for " + operation);
     };
+  }
+
+  @Override
+  public Feature open(String feature, int threads, Entries entries) {
+    return features.open(feature, threads, entries);
   }
 
   private Batches writes(Batches.Command command) {

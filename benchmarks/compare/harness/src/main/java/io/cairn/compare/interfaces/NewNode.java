@@ -1,0 +1,95 @@
+package io.cairn.compare.interfaces;
+
+import io.cairn.compare.Directories;
+import io.cairn.compare.client.Dataset;
+import io.cairn.compare.client.Measured;
+import io.cairn.compare.process.ClientProcess;
+import io.cairn.compare.servers.CairnStore;
+import io.cairn.compare.servers.Installation;
+import io.cairn.compare.servers.Server;
+import io.cairn.timing.ProcessorTime;
+import io.cairn.timing.Spread;
+import io.cairn.timing.Turn;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The time from a new node's launch until it does 80 % of its rate, under gets and puts of a warm
+ * client. The first turn, which is the warm-up, finds that rate.
+ */
+final class NewNode implements Contender {
+  private static final double SHARE = 0.8;
+  private static final Dataset DATA = new Dataset(1_000, 128);
+  private static final int IN_FLIGHT = 64;
+  private static final int WINDOW_MILLIS = 500;
+
+  /** The rate counts as reached when so many windows have it on average. */
+  private static final int WINDOWS = 2;
+
+  private final @Nullable Path distribution;
+  private final double warmSeconds;
+  private double warmRate = Double.POSITIVE_INFINITY;
+
+  /**
+   * Creates the side of a build.
+   *
+   * @param distribution that of another build; null for this one
+   * @param warmSeconds the time under load after which a node has its full rate by definition
+   */
+  NewNode(@Nullable Path distribution, double warmSeconds) {
+    this.distribution = distribution;
+    this.warmSeconds = warmSeconds;
+  }
+
+  @Override
+  public String label() {
+    return distribution == null ? "a new node" : "a new node of the other checkout";
+  }
+
+  @Override
+  public Turn takeTurn(Stage stage, long millis) throws IOException, InterruptedException {
+    ClientProcess client = stage.client(Driver.JAVA, Cluster.CAIRN);
+    Installation own = stage.installation();
+    Path build = stage.launcher(distribution).resolve("../..").normalize();
+    Installation installation = new Installation(own.home(), build, own.temporary());
+    Path directory = stage.newFolder();
+    long beganNanos = System.nanoTime();
+    Server node =
+        stage.start(new CairnStore(installation, false, 0, List.of()), directory, 1).getFirst();
+    try {
+      ProcessorTime ofNode = new ProcessorTime(List.of(node.child().handle()));
+      client.ask("connect " + node.endpoint());
+      client.ask("ready 60");
+      client.ask("fill " + DATA.size() + " " + DATA.valueBytes());
+      List<Double> rates = loadUntilFast(client);
+      long nanos = System.nanoTime() - beganNanos;
+      if (Double.isInfinite(warmRate)) {
+        warmRate = Spread.of(rates.subList(rates.size() * 3 / 4, rates.size())).median();
+        System.err.println(label() + " reaches " + Math.round(warmRate) + " calls a second");
+      }
+      return new Turn(1, 0, nanos, ofNode.usedSince(), new ProcessorTime.Used(0, 0));
+    } finally {
+      node.child().kill();
+      Directories.delete(directory);
+    }
+  }
+
+  private List<Double> loadUntilFast(ClientProcess client)
+      throws IOException, InterruptedException {
+    String load = "run YCSB_A %d %s 0 0 %d".formatted(IN_FLIGHT, DATA.toWord(), WINDOW_MILLIS);
+    List<Double> rates = new ArrayList<>();
+    double recent;
+    do {
+      Measured window = Measured.parse(client.ask(load));
+      if (window.failed() > 0) {
+        throw client.child().failure("had " + window.failed() + " failed calls");
+      }
+      rates.add(window.rate());
+      recent = rates.reversed().stream().limit(WINDOWS).mapToDouble(rate -> rate / WINDOWS).sum();
+    } while (recent < SHARE * warmRate && rates.size() * WINDOW_MILLIS < warmSeconds * 1_000);
+    return rates;
+  }
+}
