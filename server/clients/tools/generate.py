@@ -84,6 +84,29 @@ def used_messages() -> list[Message]:
     return used
 
 
+def flat_multi_get() -> list[Message]:
+    """Another view of a MultiGetResponse, which has the data of all its values in one list.
+
+    A parser merges the occurrences of a message that is not repeated, and joins their lists.
+    """
+
+    def field(name: str, number: int, of: str = "", *, is_list: bool = False) -> Field:
+        return Field(
+            name=name,
+            number=number,
+            type=Field.TYPE_MESSAGE if of else Field.TYPE_BYTES,
+            type_name=f".cairn.v1.{of}" if of else None,
+            label=Field.LABEL_REPEATED if is_list else Field.LABEL_OPTIONAL,
+        )
+
+    values, seen = field("values", 2, "FlatValues"), field("seen", 3, "Seen", is_list=True)
+    return [
+        Message(name="FlatMultiGet", field=[values, seen]),
+        Message(name="FlatValues", field=[field("value", 1, "FlatData")]),
+        Message(name="FlatData", field=[field("data", 1, is_list=True)]),
+    ]
+
+
 def type_of(field: Field) -> str:
     return field.type_name.rpartition(".")[2] or Field.Type.Name(field.type)[5:].lower()
 
@@ -103,15 +126,21 @@ def python_module(messages: list[Message]) -> Iterator[str]:
 def python_type(field: Field) -> str:
     scalars = {"bytes": "bytes", "string": "str", "bool": "bool"}
     name = type_of(field) if field.type_name else scalars.get(type_of(field), "int")
-    return f"MutableSequence[{name}]" if field.label == Field.LABEL_REPEATED else name
+    return f"Iterable[{name}]" if field.label == Field.LABEL_REPEATED else name
+
+
+def python_attribute(field: Field) -> str:
+    kind = "RepeatedCompositeFieldContainer" if field.type_name else "MutableSequence"
+    return python_type(field).replace("Iterable", kind)
 
 
 def python_stub(messages: list[Message]) -> Iterator[str]:
-    yield f"# {NOTICE}\nfrom collections.abc import MutableSequence\n"
+    yield f"# {NOTICE}\nfrom collections.abc import Iterable, MutableSequence\n"
+    yield "from google.protobuf.internal.containers import RepeatedCompositeFieldContainer"
     yield "from google.protobuf.message import Message"
     for message in messages:
         yield f"\nclass {message.name}(Message):"
-        yield from (f"    {field.name}: {python_type(field)}" for field in message.field)
+        yield from (f"    {field.name}: {python_attribute(field)}" for field in message.field)
         yield "    def __init__(\n        self,"
         yield from (f"        {f.name}: {python_type(f)} | None = ...," for f in message.field)
         yield "    ) -> None: ..."
@@ -160,8 +189,8 @@ def typescript_module(messages: list[Message]) -> Iterator[str]:
 def main() -> None:
     messages = used_messages()
     for name, lines in {
-        "python/src/cairn_client/_wire.py": python_module(messages),
-        "python/src/cairn_client/_wire.pyi": python_stub(messages),
+        "python/src/cairn_client/_wire.py": python_module(messages + flat_multi_get()),
+        "python/src/cairn_client/_wire.pyi": python_stub(messages + flat_multi_get()),
         "node/src/wire.ts": typescript_module(messages),
     }.items():
         text = "\n".join(lines) + "\n"

@@ -19,10 +19,10 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from unittest import mock
 
 import cairn_client
+import grpc
 from cairn_client import CairnError
-from cairn_client import _wire as wire
 from interfaces import IS_ASYNCIO, connect
-from standins import Balancer, Node, refuse
+from standins import Balancer, Node, Operation, refuse
 
 PATIENCE = 60
 
@@ -195,6 +195,7 @@ class Timeouts(Case):
             lambda **t: store.put_all({"a": "1"}, **t),
             lambda **t: store.delete("a", **t),
             lambda **t: store.increment("a", **t),
+            lambda **t: next(store.scan(limit=1, **t)),
             lambda **t: store.set_expiry("a", 1, **t),
             lambda **t: store.remove_expiry("a", **t),
             lambda **t: next(store.scan(**t)),
@@ -291,6 +292,45 @@ class ManyKeys(Case):
         self.node.before["MultiGet"] = limit
         self.assertEqual(self.connect().multi_get(["a", "x", "b"] * 9), ["1", None, "2"] * 9)
 
+    def test_multi_get_tells_an_empty_value_from_an_absent_one(self):
+        self.data[b"empty"] = b""
+        store = self.connect()
+        self.assertEqual(store.multi_get(["b", "a", "b"]), ["2", "1", "2"])
+        self.assertEqual(store.multi_get(["empty", "a", "x"]), ["", "1", None])
+
+    def test_a_multi_get_of_large_values_is_refused_only_the_first_time(self):
+        def limit(request, context):
+            if sum(len(self.data[key]) for key in request.keys) > 1 << 20:
+                refused.append(request)
+                refuse(context, "ANSWER_TOO_LARGE")
+
+        self.data[b"large"], refused = bytes(120_000), []
+        self.node.before["MultiGet"] = limit
+        store = self.connect().binary
+        for keys, most_calls in ((["large"] * 10, 7), (["large"] * 10, 5), (["a"] * 10, 2)):
+            self.node.calls["MultiGet"].clear()
+            self.assertEqual(store.multi_get(keys), [self.data[key.encode()] for key in keys])
+            self.assertLessEqual(len(self.node.calls["MultiGet"]), most_calls)
+        self.assertEqual(len(refused), 1)
+
+    def test_a_short_scan_takes_one_page_unless_the_node_cannot_give_one(self):
+        store = self.connect()
+        self.assertEqual(list(store.keys(after="a", limit=10)), ["b"])
+        self.assertEqual((len(self.node.calls["Page"]), self.node.calls["Keys"]), (1, []))
+        for refusal in (
+            lambda _, context: context.abort(grpc.StatusCode.UNIMPLEMENTED, "Of release 0.7."),
+            lambda _, context: refuse(context, "INVALID_OPERATION"),
+            lambda _, context: refuse(context, "ANSWER_TOO_LARGE"),
+        ):
+            self.node.before["Page"] = refusal
+            self.assertEqual([each.key for each in store.scan(after="a", limit=1)], ["b"])
+        self.assertEqual((len(self.node.calls["Page"]), len(self.node.calls["Scan"])), (4, 3))
+
+    def test_a_node_that_might_ignore_the_bounds_of_an_increment_gets_none(self):
+        with self.fails("UNIMPLEMENTED"):
+            self.connect().try_increment("a", max=1)
+        self.assertFalse(self.node.calls["Increment"])
+
     def test_put_all_stops_reading_and_sending_at_a_failure(self):
         self.node.before["Txn"] = lambda _, context: refuse(context, "DATA_CORRUPT", "UNKNOWN")
         with self.fails("DATA_CORRUPT", "UNKNOWN") as raised:
@@ -300,6 +340,165 @@ class ManyKeys(Case):
         unknown = [each for each in error.failures.values() if each.outcome == "UNKNOWN"]
         self.assertEqual(len(unknown), 10 * len(self.node.calls["Txn"]))
         self.assertLess(len(unknown), error.entries_read)
+
+
+class Pipelines(Case):
+    def setUp(self):
+        super().setUp()
+        self.stack.enter_context(
+            mock.patch("cairn_client._attempts._FIRST_ATTEMPT_SECONDS", PATIENCE)
+        )
+
+    def held(self, call, count=16):
+        """Starts calls that the node holds until `gate` opens. Some of them are in a pipeline."""
+        self.gate, self.seen = threading.Event(), []
+        self.stack.callback(self.gate.set)
+        self.node.before["Put"] = lambda *each: (self.seen.append(each), self.gate.wait())
+        calls = [self.pool.submit(call, str(number)) for number in range(count)]
+        until(lambda: len({put.key for put, _ in self.seen}) == count)
+        return calls
+
+    @unittest.skipUnless(IS_ASYNCIO, "for the asyncio client")
+    def test_a_thousand_gets_take_one_stream_between_two_health_checks(self):
+        async def work():
+            async with cairn_client.aio.connect(self.node.address, timeout=PATIENCE) as store:
+                found = [await store.get("a") for _ in range(100)]
+                self.node.messages = 0
+                for _ in range(9):
+                    found += await asyncio.gather(*(store.get("a") for _ in range(100)))
+                self.assertEqual(found, ["1"] * 1000)
+
+        asyncio.run(work())
+        periods = len(self.node.calls["Check"]) + 1
+        alone = [each for each in self.node.calls["Get"] if not isinstance(each, Operation)]
+        self.assertLessEqual(len(self.node.calls["Pipeline"]), periods)
+        self.assertLessEqual(len(alone), 8 * periods)
+        self.assertLessEqual(self.node.messages, 9 + periods)
+
+    def test_a_stream_drains_and_ends_so_that_a_proxy_can_balance_the_next(self):
+        store = self.connect()
+        calls = self.held(lambda key: store.put(key, "1"))
+        checks = len(self.node.calls["Check"])
+        until(lambda: len(self.node.calls["Check"]) > checks)
+        first = self.node.calls["Pipeline"][0]
+        store.get("a")
+        self.assertTrue(first.is_active())
+        self.assertIsNot(getattr(self.node.calls["Get"][0], "stream", None), first)
+        self.gate.set()
+        self.assertTrue(all(call.result() for call in calls))
+        until(lambda: not first.is_active())
+
+    def test_the_writes_of_a_broken_stream_are_repeated_with_their_ids(self):
+        other, repeated = self.new_node(), []
+        other.before["Put"] = lambda put, _: repeated.append(put.write_id)
+        store = self.connect(self.node, other)
+        calls = self.held(lambda key: store.put(key, "1"))
+        self.assertTrue(any(isinstance(context, Operation) for _, context in self.seen))
+        self.node.close()
+        self.assertTrue(all(call.result() for call in calls))
+        first = {(put.write_id.sequence, put.write_id.seen_offset) for put, _ in self.seen}
+        self.assertEqual({(each.sequence, each.seen_offset) for each in repeated}, first)
+        self.assertNotIn(1, {each.attempt for each in repeated})
+
+    def test_a_write_is_in_doubt_only_if_its_stream_was_accepted(self):
+        def outcome():
+            key = f"later/{next(numbers)}"
+            with self.assertRaises(CairnError) as raised:
+                store.put(key, "1", timeout=0.1)
+            if key.encode() in {put.key for put, _ in self.seen}:
+                self.assertEqual(raised.exception.outcome, "UNKNOWN")
+            return raised.exception.outcome
+
+        store, numbers = self.connect(), itertools.count()
+        self.stack.enter_context(mock.patch("cairn_client._offsets._FRESH_SECONDS", 10**6))
+        self.stack.enter_context(mock.patch("cairn_client._nodes.Nodes.leave"))
+        self.held(lambda key: store.put(key, "1"))
+        until(lambda: outcome() == "UNKNOWN")
+        self.node.hanging.add("Pipeline")
+        until(lambda: outcome() == "NOT_APPLIED" and self.node.open_calls("Pipeline") > 1)
+
+    def test_a_stream_stays_within_the_bytes_that_its_node_allows(self):
+        def hold(put, context):
+            if put.key == b"large" and isinstance(context, Operation):
+                streams.append(context.stream)
+                self.gate.wait()
+
+        self.node.max_unanswered_bytes, streams = 16 << 10, []
+        store = self.connect()
+        self.held(lambda key: store.put(key, "1"), 8)
+        self.node.before["Put"] = hold
+        calls = [self.pool.submit(store.put, "large", bytes(7000)) for _ in range(12)]
+        until(lambda: len(streams) >= 2)
+        self.assertRaises(CairnError, store.put, "large", bytes(7000), timeout=0.1)
+        self.assertEqual(max(map(streams.count, streams)), 2)
+        self.gate.set()
+        self.assertTrue(all(call.result() for call in calls))
+
+
+class Turns(Case):
+    def add_in_threads(self, store, count, pause=lambda: None):
+        def add(tx):
+            runs.append(None)
+            number = int(tx.get("a"))
+            pause()
+            tx.put("a", str(number + 1))
+
+        runs = []
+        list(self.pool.map(lambda _: store.transact(add), range(count)))
+        self.assertEqual(self.data[b"a"], b"%d" % (1 + count))
+        return len(runs)
+
+    def test_transactions_on_one_key_run_about_once_each(self):
+        self.assertLessEqual(self.add_in_threads(self.connect(), 64), 64 + 32)
+
+    def test_transactions_that_have_all_read_the_same_value_run_only_once_more(self):
+        def meet_once():
+            if not has_met.is_set():
+                meet.wait(PATIENCE)
+                has_met.set()
+
+        meet, has_met = threading.Barrier(30), threading.Event()
+        self.assertLessEqual(self.add_in_threads(self.connect(), 30, meet_once), 2 * 30 + 5)
+
+    def commit_slowly(self, store):
+        """Starts a change of "a", which the node applies when the returned event is set."""
+        gate = threading.Event()
+        self.stack.callback(gate.set)
+        self.node.before["Txn"] = lambda txn, _: txn.checks[0].key == b"a" and gate.wait()
+        self.pool.submit(store.transact, lambda tx: tx.put("a", tx.get("a") + "1"))
+        until(lambda: self.node.calls["Txn"])
+        return gate
+
+    def test_only_the_transactions_on_a_busy_key_wait(self):
+        store = self.connect()
+        with mock.patch("cairn_client._turns._PATIENCE_SECONDS", 10**6):
+            gate = self.commit_slowly(store)
+            waiter = self.pool.submit(store.transact, lambda tx: tx.get("a"), timeout=10**6)
+            store.transact(lambda tx: tx.put("b", tx.get("b") + "1"), timeout=10**6)
+            gate.set()
+            self.assertEqual(waiter.result(), "11")
+
+    def test_a_transaction_that_does_not_end_delays_the_others_only_briefly(self):
+        store = self.connect()
+        self.commit_slowly(store)
+        with mock.patch("cairn_client._turns._PATIENCE_SECONDS", 0.05):
+            self.assertEqual(store.transact(lambda tx: tx.get("a")), "1")
+
+    def test_readers_of_a_key_that_was_busy_run_side_by_side_again(self):
+        def read(tx):
+            started.append(None)
+            tx.get("a")
+            if next(numbers) >= 4:
+                meet.wait(PATIENCE)
+
+        store, meet, numbers, started = self.connect(), threading.Barrier(4), itertools.count(), []
+        with mock.patch("cairn_client._turns._PATIENCE_SECONDS", 10**6):
+            gate = self.commit_slowly(store)
+            readers = [self.pool.submit(store.transact, read, timeout=10**6) for _ in range(8)]
+            until(lambda: len(started) == 8)
+            gate.set()
+            for reader in readers:
+                reader.result()
 
 
 class Transactions(Case):
@@ -546,12 +745,13 @@ class Blocking(Case):
             def blocking():
                 with cairn_client.connect(sys.argv[1], timeout=50) as store, store.watch():
                     assert next(store.scan()).value == store.get("a") == "1"
+                    store.put_all(dict.fromkeys(map(str, range(40)), "1"), level="eventual")
                 return store
 
             async def with_asyncio():
                 async with cairn_client.aio.connect(sys.argv[1], timeout=50) as store:
                     async with store.watch():
-                        assert await store.get("a") == "1"
+                        assert all(await asyncio.gather(*map(store.get, "ab" * 20)))
                 return store
 
             for use in (blocking, lambda: asyncio.run(with_asyncio())):
@@ -575,7 +775,7 @@ class Blocking(Case):
         """)
 
     def test_an_asyncio_client_outlives_a_loop_that_is_closed_with_its_tasks_pending(self):
-        self.node.hanging.update(("Get", "Pipeline"))
+        self.node.hanging.add("Get")
         self.run_program("""if True:
             import asyncio, sys, unittest, cairn_client.aio
 
@@ -608,7 +808,7 @@ class Blocking(Case):
                 stuck = [gevent.spawn(lambda: store.multi_get(["a"])) for _ in range(30)]
                 waiter = gevent.spawn(store.lock, "lock")
                 readers = [gevent.spawn(next, store.watch()) for _ in range(20)]
-                store.put("news", "1")
+                store.put("news", "1")  # in a pipeline, because many calls wait
                 assert {each.get().value for each in readers} == {"1"}
                 gevent.killall([waiter, *stuck])
         """)
@@ -960,12 +1160,12 @@ class Cancellation(Case):
         self.assertEqual(self.data.keys(), {b"a", b"b"})
 
     def test_closing_fails_the_calls_in_flight_without_cancelling_their_tasks(self):
-        self.node.hanging.update(("Get", "Pipeline"))
+        self.node.hanging.add("Get")
 
         async def work():
             async with self.new_store() as store:
                 calls = asyncio.gather(*(store.get("a") for _ in range(20)), return_exceptions=True)
-                await soon(lambda: self.node.calls["Pipeline"])
+                await soon(lambda: len(self.node.calls["Get"]) >= 20)
             self.assertEqual({error.reason for error in await calls}, {"CLIENT_CLOSED"})
 
         asyncio.run(work())
@@ -983,15 +1183,13 @@ class ManyCalls(Case):
         self.gate = threading.Event()
         self.addCleanup(self.gate.set)
         self.sent, self.renewals = [], []
-        self.node.before["Put"] = lambda request, _: self.hold([request])
-        self.node.before["Pipeline"] = lambda request, _: self.hold(
-            [wire.PutRequest.FromString(each.put) for each in request.operations]
-        )
+        self.node.before["Put"] = self.hold
 
-    def hold(self, puts):
-        self.renewals += [put for put in puts if put.condition.value]
-        if slow := [put for put in puts if put.key == b"slow"]:
-            self.sent += slow
+    def hold(self, put, _):
+        if put.condition.value:
+            self.renewals.append(put)
+        if put.key == b"slow":
+            self.sent.append(put)
             self.gate.wait()
 
     async def fill(self, count):

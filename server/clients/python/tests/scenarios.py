@@ -10,7 +10,7 @@ from datetime import timedelta
 from pathlib import Path
 from unittest import mock
 
-from cairn_client import CairnError, pack_tuple
+from cairn_client import CairnError, Increment, pack_tuple
 from support import (
     ENDPOINTS,
     FILES,
@@ -122,6 +122,8 @@ def bad_arguments():
     fails(ValueError, lambda: store.put(A, "2", level="session"))
     fails(ValueError, lambda: store.put(A, "2", if_present=True, if_value="1"))
     fails(ValueError, lambda: store.increment(A, 2**63))
+    fails(ValueError, lambda: store.try_increment(A, min=1, max=0))
+    fails(TypeError, lambda: store.try_increment(A, max=1.5))
     fails(ValueError, lambda: store.scan(P, limit=-1))
     fails(TypeError, lambda: store.scan(P, after=1))
     fails(TypeError, lambda: store.scan(P, reverse="no"))
@@ -149,6 +151,8 @@ def many_keys():
     large = {f"{B}{number}": "x" * 900_000 for number in range(5)}  # more than one response
     store.put_all(large)
     assert store.multi_get(large) == list(large.values())
+    paged = store.scan(P, after=A + "998", limit=5)  # too much for a page
+    assert [each.key for each in paged] == [A + "999", *large][:5]
     store.put_all([[A, "4"], iter((Z, "5"))])
     for entries in ("", b"", (A, "1"), [{A, "1"}], [b"ab"]):
         fails(TypeError, lambda entries=entries: store.put_all(entries))
@@ -176,6 +180,13 @@ def conditions():
     assert newer > version and store.put(A, "3", if_value="") is None
     assert not store.delete(A, if_version=version) and store.delete(A, if_version=newer)
     assert not store.delete(A, if_present=True)
+
+    assert not store.try_increment(B, min=2, ttl=3600) and not store.exists(B)
+    tries = parallel(40, lambda _: store.try_increment(B, max=10, ttl=3600))
+    assert sorted(each.value for each in tries if each.applied) == list(range(1, 11))
+    assert all(3000 < each.ttl < 3700 and (each or each.value == 10) for each in tries)
+    assert store.try_increment(B, -10, min=0, max=0) and not store.try_increment(B, -1, min=0)
+    assert store.try_increment(A, -1) == Increment(True, -1, None)
 
 
 def expiry():
@@ -468,7 +479,7 @@ def killed_leader():
     fill(letters, bytes(300_000))
     ask("lead_on_first_node")
     with connect() as reader, store.lock("locks/" + P, ttl=600) as lock:
-        scan = reader.scan(P, limit=23)
+        scan = reader.scan(P, limit=23)  # its first page is too large, so it takes a stream
         assert next(scan).key == A
         count_through(store, "split_counters", "kill_first_node")
         assert names(entry.key for entry in scan) == letters[1:23] and lock.held

@@ -2,9 +2,12 @@
 
 import collections
 import contextlib
+import functools
 import queue
 import socket
 import threading
+import time
+import zlib
 from concurrent.futures import ThreadPoolExecutor
 
 import grpc
@@ -23,6 +26,8 @@ class Node(grpc.GenericRpcHandler):
         self.hanging = set()  # the calls that get no answer, or "*"
         self.before = {}  # by call: runs first, with the request and the context
         self.calls = collections.defaultdict(list)  # by call: the contexts
+        self.messages = 0  # of all pipelines
+        self.max_unanswered_bytes = 8 << 20
         self._max_calls = max_calls
         self._mutex = threading.Lock()
         options = [("grpc.max_concurrent_streams", max_calls)] if max_calls else []
@@ -39,33 +44,75 @@ class Node(grpc.GenericRpcHandler):
 
     def service(self, details):
         name = details.method.rpartition("/")[2]
+        if name == "Pipeline":
+            return grpc.stream_stream_rpc_method_handler(self._pipeline)
+        return grpc.unary_stream_rpc_method_handler(functools.partial(self._handle, name))
 
-        def handle(data, context):
-            self.calls[name].append(context)
-            if self.hanging & {name, "*"}:
-                _await_end(context)
-            if name == "Check":
-                yield b"\10\1" if self.is_serving else b"\10\2"
-                return
-            request = getattr(wire, f"{name}Request").FromString(data)
-            self.before.get(name, lambda *_: None)(request, context)
-            answer = getattr(self, f"on_{name}")(request, context)
-            for message in [answer] if hasattr(answer, "SerializeToString") else answer:
-                yield message.SerializeToString()
+    def _begin(self, name, context):
+        self.calls[name].append(context)
+        if self.hanging & {name, "*"}:
+            _await_end(context)
 
-        return grpc.unary_stream_rpc_method_handler(handle)
+    def _handle(self, name, data, context):
+        self._begin(name, context)
+        if name == "Check":
+            yield b"\10\1" if self.is_serving else b"\10\2"
+            return
+        request = getattr(wire, f"{name}Request").FromString(data)
+        self.before.get(name, lambda *_: None)(request, context)
+        answer = getattr(self, f"on_{name}")(request, context)
+        for message in [answer] if hasattr(answer, "SerializeToString") else answer:
+            yield message.SerializeToString()
+
+    def _pipeline(self, requests, stream):
+        """Treats each operation like a call, on a thread of its own."""
+
+        def run(operation):
+            [field] = [each.name for each, value in operation.ListFields() if type(value) is bytes]
+            name, context = field.title().replace("_", ""), Operation(operation, stream)
+            try:
+                answer = {field: next(self._handle(name, getattr(operation, field), context))}
+            except Refusal as refusal:
+                answer = {"failure": refusal.args[0]}
+            context.has_ended = True
+            answers.put(wire.PipelineAnswer(id=operation.id, **answer))
+
+        def read():
+            threads = []
+            with contextlib.suppress(grpc.RpcError):
+                for request in requests:
+                    self.messages += 1
+                    for operation in wire.PipelineRequest.FromString(request).operations:
+                        threads.append(threading.Thread(target=run, args=[operation], daemon=True))
+                        threads[-1].start()
+                for thread in threads:
+                    thread.join()
+            answers.put(None)
+
+        self._begin("Pipeline", stream)
+        self.before.get("Pipeline", lambda *_: None)(None, stream)
+        limits = wire.PipelineLimits(max_unanswered_bytes=self.max_unanswered_bytes)
+        yield wire.PipelineResponse(limits=limits).SerializeToString()
+        answers = queue.SimpleQueue()
+        stream.add_callback(lambda: answers.put(None))
+        threading.Thread(target=read, daemon=True).start()
+        while (answer := answers.get()) is not None:
+            yield wire.PipelineResponse(answers=[answer]).SerializeToString()
 
     def _require_leader(self, context):
         if not self.is_serving:
             refuse(context, "NOT_LEADER")
 
     def _value(self, key):
-        return wire.Value(data=self.data[key], version=1) if key in self.data else None
+        data = self.data.get(key)
+        return None if data is None else wire.Value(data=data, version=zlib.crc32(data) + 1)
 
     def _holds(self, request):
         found, condition = self.data.get(request.key), request.condition
         if condition.absent:
             return found is None
+        if condition.version:
+            return found is not None and condition.version == self._value(request.key).version
         return not condition.value or condition.value == found
 
     def on_Describe(self, request, context):
@@ -106,18 +153,16 @@ class Node(grpc.GenericRpcHandler):
 
     def on_Txn(self, request, context):
         self._require_leader(context)
-        self.data.update({write.put.key: write.put.value for write in request.writes})
+        with self._mutex:
+            for number, check in enumerate(request.checks, 1):
+                if not self._holds(check):
+                    return wire.TxnResponse(header=HEADER, not_met=True, failed_check=number)
+            self.data.update({write.put.key: write.put.value for write in request.writes})
         return wire.TxnResponse(header=HEADER)
 
-    def on_Pipeline(self, request, context):
-        for operation in request.operations:
-            answer = wire.PipelineAnswer(id=operation.id)
-            for name in ("Get", "Exists", "Put", "Delete"):
-                if data := getattr(operation, name.lower()):
-                    part = getattr(wire, f"{name}Request").FromString(data)
-                    response = getattr(self, f"on_{name}")(part, context)
-                    setattr(answer, name.lower(), response.SerializeToString())
-            yield wire.PipelineResponse(answers=[answer])
+    def on_Page(self, request, context):
+        keys = sorted(key for key in self.data if key > request.after)[: request.limit]
+        return wire.PageResponse(entries=[wire.Entry(key=k, value=self._value(k)) for k in keys])
 
     def on_Scan(self, request, context):
         """Sends an entry at a time, and never ends."""
@@ -137,6 +182,43 @@ class Node(grpc.GenericRpcHandler):
                 yield wire.WatchResponse(cursor=cursor, changes=[change])
             elif self.has_heartbeats:
                 yield wire.WatchResponse(cursor=cursor)
+
+
+class Refusal(Exception):
+    pass
+
+
+class Operation:
+    """Stands for the context of a call, in a pipeline."""
+
+    def __init__(self, operation, stream):
+        self.has_ended = False
+        self.stream = stream
+        self.add_callback = stream.add_callback
+        self.invocation_metadata = stream.invocation_metadata
+        self._deadline = time.monotonic() + operation.timeout_millis / 1000
+        self._details = []
+
+    def time_remaining(self):
+        return self._deadline - time.monotonic()
+
+    def is_active(self):
+        return not self.has_ended and self.time_remaining() > 0 and self.stream.is_active()
+
+    def set_trailing_metadata(self, trailers):
+        reason, outcome = (value for _, value in trailers)
+        self._details = [
+            wire.Any(type_url=f"/{name}", value=detail.SerializeToString())
+            for name, detail in {
+                "google.rpc.ErrorInfo": wire.ErrorInfo(reason=reason),
+                "cairn.v1.WriteFailure": wire.WriteFailure(outcome=int(outcome == "NOT_APPLIED")),
+            }.items()
+        ]
+
+    def abort(self, code, message):
+        raise Refusal(
+            wire.PipelineFailure(code=code.value[0], message=message, details=self._details)
+        )
 
 
 def refuse(context, reason, outcome="NOT_APPLIED"):

@@ -74,6 +74,11 @@ def count_through(store, *faults):
             if number == 0:
                 store.transact(lambda tx: [tx.increment(key) for key in keys])
                 confirmed.extend(keys)
+            elif number == 1:
+                assert store.try_increment(keys[1], min=0)
+                assert not store.try_increment(keys[1], max=0)
+                confirmed.append(keys[1])
+                assert keys[1] in store.keys("counters/", limit=1000)
             else:
                 store.increment(keys[number % 4])
                 confirmed.append(keys[number % 4])

@@ -4,7 +4,7 @@
 """
 
 from ._blocking import Client, Lock, Transaction, Watch, connect
-from ._client import Entry
+from ._client import Entry, Increment
 from ._errors import CairnError, PutAllError
 from ._tuples import pack_tuple, unpack_tuple
 from ._watch import Change
@@ -14,6 +14,7 @@ __all__ = [
     "Change",
     "Client",
     "Entry",
+    "Increment",
     "Lock",
     "PutAllError",
     "Transaction",

@@ -1,5 +1,6 @@
 """Validates the arguments of calls, and converts them to and from their wire form."""
 
+import contextlib
 import enum
 import math
 from collections.abc import Callable, Iterable, Iterator, Mapping, Set
@@ -22,6 +23,7 @@ STRONG, EVENTUAL, SESSION, ONE_MOMENT = 1, 2, 3, 4
 WRITE_LEVELS = {"strong": STRONG, "eventual": EVENTUAL}
 READ_LEVELS = {**WRITE_LEVELS, "session": SESSION}
 SCAN_LEVELS = {**READ_LEVELS, "one_moment": ONE_MOMENT}
+_BYTES = (bytes, bytearray, memoryview)
 MAX_SECONDS = 100 * 365 * 86400
 
 
@@ -61,7 +63,7 @@ UNSET: Final = Unset.UNSET
 def encode(data: Data, name: str) -> bytes:
     if isinstance(data, str):
         return data.encode()
-    if isinstance(data, bytes | bytearray | memoryview):
+    if isinstance(data, _BYTES):
         return bytes(data)
     raise TypeError(f"{name} must be str or bytes, not {type(data).__name__}")
 
@@ -69,7 +71,7 @@ def encode(data: Data, name: str) -> bytes:
 def encode_key(key: Key, name: str = "key") -> bytes:
     if isinstance(key, str):
         return key.encode()
-    if isinstance(key, bytes | bytearray | memoryview):
+    if isinstance(key, _BYTES):
         return bytes(key)
     if isinstance(key, tuple):
         return pack_tuple(key)
@@ -96,7 +98,10 @@ def encode_pairs(entries: Iterable[Any]) -> Iterator[tuple[bytes, bytes]]:
         if type(pair) is not tuple and isinstance(pair, Data | Mapping | Set):
             raise TypeError(f"{expected} {type(pair).__name__} as a pair")
         key, value = pair
-        yield encode_key(key), encode(value, "value")
+        yield (
+            key.encode() if type(key) is str else encode_key(key),
+            value if type(value) is bytes else encode(value, "value"),
+        )
 
 
 def as_text(data: bytes, errors: str = "strict") -> str:
@@ -108,6 +113,16 @@ def as_text(data: bytes, errors: str = "strict") -> str:
 
 def as_bytes(data: bytes, errors: str = "strict") -> bytes:
     return data
+
+
+def decode_all(decode: Callable[..., T], values: list[Any]) -> list[T | None]:
+    """Like `decode` for each value that is not None, without a call for each."""
+    if decode is as_text:
+        with contextlib.suppress(UnicodeDecodeError):
+            return [None if value is None else value.decode() for value in values]
+    if decode is as_bytes:
+        return values
+    return [None if value is None else decode(value) for value in values]
 
 
 def as_tuple(data: bytes, errors: str = "strict") -> KeyTuple:

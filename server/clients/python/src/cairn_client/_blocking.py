@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, Generic, overload
 
 from . import _client, _transaction, _watch
 from ._arguments import UNSET, Data, Duration, Key, ReadLevel, ScanLevel, T, Unset, WriteLevel
-from ._client import Entries, Entry
+from ._client import Entries, Entry, Increment
 from ._lock import Lease
 from ._operations import Handle
 from ._runtime import Item
@@ -168,6 +168,21 @@ class Client(Generic[T]):
     ) -> int:
         """Adds to a counter, and returns the sum. `ttl` applies only if the key is new."""
         return run(self._client.increment(key, delta, ttl=ttl, timeout=timeout))
+
+    def try_increment(
+        self,
+        key: Key,
+        delta: int = 1,
+        *,
+        min: int | None = None,
+        max: int | None = None,
+        ttl: Duration | None = None,
+        timeout: Duration | None = None,
+    ) -> Increment:
+        """Like `increment`, but writes nothing if the sum would be below `min` or above `max`."""
+        return run(
+            self._client.try_increment(key, delta, min=min, max=max, ttl=ttl, timeout=timeout)
+        )
 
     def set_expiry(
         self,

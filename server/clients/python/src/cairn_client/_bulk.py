@@ -1,15 +1,14 @@
-"""Reads and writes any number of keys, in requests that stay within the node's limits."""
+"""Writes any number of keys, in requests that stay within the node's limits."""
 
-import math
-from collections import deque
-from collections.abc import Callable, Iterable, Iterator
-from typing import NamedTuple
+from bisect import bisect_left
+from collections.abc import Iterable, Iterator
+from itertools import accumulate, count, islice
 
 from . import _wire as wire
 from ._arguments import STRONG
 from ._calls import Calls, Limit
 from ._errors import CairnError, PutAllError
-from ._runtime import Item, Mailbox
+from ._parallel import in_parallel
 
 # The window is well within a shard's retry window, so a batch can be retried after a failover.
 _WINDOW_ENTRIES, _WINDOW_BYTES = 4096, 4 << 20
@@ -26,147 +25,94 @@ _OF_THE_ENTRY = {
 }
 
 
-def _cut(
-    items: Iterable[Item], size: Callable[[Item], int], max_count: int, max_bytes: int
-) -> Iterator[list[Item]]:
-    """Yields parts that their last item fills. So it never reads ahead."""
-    part, total = [], 0
-    for item in items:
-        part.append(item)
-        total += size(item) + _ENTRY_BYTES
-        if len(part) >= max_count or total >= max_bytes:
-            yield part
-            part, total = [], 0
-    if part:
-        yield part
-
-
-async def multi_get(
-    calls: Calls, keys: list[bytes], level: int, limit: Limit
-) -> list[wire.Value | None]:
-    values: list[wire.Value | None] = []
-    if not keys:
-        return values
-    limits = await calls.describe(limit())
-    parts = deque(_cut(keys, len, limits.max_keys_per_request, limits.max_message_bytes // 4))
-    while parts:
-        part = parts.popleft()
-        try:
-            values += await calls.multi_get(part, level, limit())
-        except CairnError as error:
-            if error.reason not in ("ANSWER_TOO_LARGE", "TOO_MANY_KEYS") or len(part) == 1:
-                raise
-            half = len(part) // 2
-            parts.extendleft((part[half:], part[:half]))
-    return values
-
-
-class _Entry(NamedTuple):
-    key: bytes
-    value: bytes
-    position: int
-    replaced: "_Entry | None"  # the previous entry of this key in the window
-
-
 class BulkWrite:
     """Writes one window of entries after the other, each as transactions within one shard.
 
     A transaction that is refused is sent again entry by entry, so a bad entry fails alone. Any
     other failure stops the requests that are not sent yet. Of a key's entries in a window only the
     last is sent, and counts for the others too, unless its value is refused.
+
+    An entry is known by its index in the window, because an object for each would double the cost.
     """
 
     def __init__(self, calls: Calls, options: wire.PutRequest, limit: Limit) -> None:
         self._calls = calls
         self._options = options
         self._limit = limit
-        self._failures: dict[int, CairnError] = {}
+        self._failures: dict[int, CairnError] = {}  # by index
         self._unsent: CairnError | None = None
         self._input_error: Exception | None = None
+        self._keys: list[bytes] = []
+        self._values: list[bytes] = []
+        self._sizes: list[int] = []
+        self._replaced: dict[int, int] = {}  # an entry's predecessor with the same key
+        self._to_send_alone: list[int] = []
 
-    async def put_all(self, entries: Iterable[tuple[bytes, bytes]]) -> None:
-        read = 0
-        for window in _cut(self._until_error(entries), _size, _WINDOW_ENTRIES, _WINDOW_BYTES):
-            newest: dict[bytes, _Entry] = {}
-            for position, (key, value) in enumerate(window, read):
-                newest[key] = _Entry(key, value, position, newest.get(key))
-            read += len(window)
-            await self._write_window(list(newest.values()))
+    async def put_all(self, entries: Iterator[tuple[bytes, bytes]]) -> None:
+        read, has_more = 0, True
+        while has_more:
+            has_more = self._read_window(entries)
+            if self._keys:
+                await self._write_window()
             if self._failures:
-                raise PutAllError(read, self._failures) from self._input_error
+                failures = {read + index: error for index, error in self._failures.items()}
+                raise PutAllError(read + len(self._keys), failures) from self._input_error
+            read += len(self._keys)
         if self._input_error:
             raise self._input_error
 
-    def _until_error(self, entries: Iterable[Item]) -> Iterator[Item]:
-        """Holds back an error of the input, so that the entries before it are written."""
+    def _read_window(self, entries: Iterator[tuple[bytes, bytes]]) -> bool:
+        """Returns False at the end. An error is raised once the entries before it are written."""
+        keys, values, sizes = self._keys, self._values, self._sizes = [], [], []
+        total = 0
         try:
-            yield from entries
+            for key, value in islice(entries, _WINDOW_ENTRIES):
+                keys.append(key)
+                values.append(value)
+                sizes.append(size := len(key) + len(value) + _ENTRY_BYTES)
+                if (total := total + size) >= _WINDOW_BYTES:
+                    return True
         except Exception as error:
             self._input_error = error
+        return len(keys) == _WINDOW_ENTRIES
 
-    async def _write_window(self, entries: list[_Entry]) -> None:
+    async def _write_window(self) -> None:
+        newest = dict(zip(self._keys, count()))
+        self._replaced = _predecessors(self._keys) if len(newest) < len(self._keys) else {}
         try:
             limits = await self._calls.describe(self._limit())
         except CairnError as error:
-            self._on_failure(entries, error)
+            self._on_failure(newest.values(), error)
             return
+        runtime, batches = self._calls.nodes.runtime, list(self._batches(newest, limits))
+        while batches:
+            await in_parallel(runtime, "put_all", _REQUESTS_IN_FLIGHT, batches, self._send)
+            batches, self._to_send_alone = [[index] for index in self._to_send_alone], []
+
+    def _batches(self, newest: dict[bytes, int], limits: wire.Limits) -> Iterator[list[int]]:
+        """In key order, each batch ends with the entry that fills it, or with its shard."""
         is_strong = self._options.consistency == STRONG  # transactions always are
         max_count = min(_BATCH_ENTRIES, limits.max_keys_per_request) if is_strong else 1
         max_bytes = min(_BATCH_BYTES, limits.max_message_bytes // 4)
-        by_shard: dict[bytes, list[_Entry]] = {}
-        for entry in entries:
-            by_shard.setdefault(self._calls.nodes.offsets.shard_start(entry.key), []).append(entry)
-        batches = deque(
-            batch for own in by_shard.values() for batch in _cut(own, _size, max_count, max_bytes)
-        )
-        while batches:
-            batches = await self._send_concurrently(batches)
+        keys = sorted(newest)
+        indexes = list(map(newest.__getitem__, keys))
+        bytes_before = list(accumulate(map(self._sizes.__getitem__, indexes), initial=0))
+        start = 0
+        while start < len(keys):
+            end = min(start + max_count, bisect_left(bytes_before, bytes_before[start] + max_bytes))
+            if shard_end := self._calls.nodes.offsets.shard_end(keys[start]):
+                end = min(end, bisect_left(keys, shard_end))
+            yield indexes[start:end]
+            start = end
 
-    async def _send_concurrently(self, batches: deque[list[_Entry]]) -> deque[list[_Entry]]:
-        """Returns the entries to send next, each as a batch of its own.
-
-        It waits for the batches and not for its helpers, which the program may cancel at any time,
-        even before they start.
-        """
-        runtime, count = self._calls.nodes.runtime, len(batches)
-        ended: Mailbox[list[_Entry]] = runtime.mailbox()
-
-        async def send() -> None:
-            while batch := _pop(batches):
-                again = []
-                try:
-                    again = await self._send(batch)
-                except BaseException as error:
-                    self._stop(batch, CairnError("CANCELLED", f"Ended by {error!r}.", "UNKNOWN"))
-                    raise
-                finally:
-                    ended.put(again)
-
-        helpers = []
-        try:
-            for _ in range(min(count, _REQUESTS_IN_FLIGHT) - 1):
-                sending = send()
-                try:
-                    helpers.append(runtime.spawn("put_all", sending))
-                except RuntimeError:
-                    sending.close()
-                    break
-            await send()
-            results = [await ended.get(math.inf) for _ in range(count)]
-            return deque([entry] for again in results for entry in again or ())
-        finally:
-            batches.clear()
-            for cancel in helpers:
-                cancel()
-
-    async def _send(self, batch: list[_Entry]) -> list[_Entry]:
-        """Returns the entries that must now be sent one by one."""
+    async def _send(self, batch: list[int]) -> None:
         if self._unsent:
             self._on_failure(batch, self._unsent)
-            return []
+            return
+        first = batch[0]
         try:
             if len(batch) == 1:
-                request = wire.PutRequest(key=batch[0].key, value=batch[0].value)
+                request = wire.PutRequest(key=self._keys[first], value=self._values[first])
                 request.MergeFrom(self._options)
                 await self._calls.write(request, wire.PutResponse, self._limit())
             else:
@@ -175,39 +121,44 @@ class BulkWrite:
             if error.reason not in _OF_THE_ENTRY or error.outcome != "NOT_APPLIED":
                 self._stop(batch, error)
             elif len(batch) > 1:
-                return batch
-            elif error.reason == "VALUE_TOO_LARGE" and batch[0].replaced:
-                self._failures[batch[0].position] = error
-                return [batch[0].replaced]
+                self._to_send_alone.extend(batch)
+            elif error.reason == "VALUE_TOO_LARGE" and first in self._replaced:
+                self._failures[first] = error
+                self._to_send_alone.append(self._replaced[first])
             else:
                 self._on_failure(batch, error)
-        return []
+        except BaseException as error:
+            self._stop(batch, CairnError("CANCELLED", f"Ended by {error!r}.", "UNKNOWN"))
+            raise
 
-    def _transaction(self, batch: list[_Entry]) -> wire.TxnRequest:
+    def _transaction(self, batch: list[int]) -> wire.TxnRequest:
+        """Fills the messages in place, because a constructor would copy each of them twice."""
         ttl, keep = self._options.ttl_millis, self._options.keep_expiry
-        puts = (
-            wire.TxnPut(key=key, value=value, ttl_millis=ttl, keep_expiry=keep)
-            for key, value, *_ in batch
-        )
-        return wire.TxnRequest(writes=[wire.TxnWrite(put=put) for put in puts])
+        request = wire.TxnRequest()
+        keys, values, add = self._keys, self._values, request.writes.add
+        for index in batch:
+            put = add().put
+            put.key, put.value = keys[index], values[index]
+            if ttl or keep:
+                put.ttl_millis, put.keep_expiry = ttl, keep
+        return request
 
-    def _stop(self, batch: list[_Entry], error: CairnError) -> None:
+    def _stop(self, batch: list[int], error: CairnError) -> None:
         self._on_failure(batch, error)
         self._unsent = CairnError(error.reason, f"Not sent, after: {error.message}")
 
-    def _on_failure(self, entries: Iterable[_Entry | None], error: CairnError) -> None:
-        for entry in entries:
-            while entry:
-                self._failures[entry.position] = error
-                entry = entry.replaced
+    def _on_failure(self, indexes: Iterable[int | None], error: CairnError) -> None:
+        for index in indexes:
+            while index is not None:
+                self._failures[index] = error
+                index = self._replaced.get(index)
 
 
-def _size(entry: tuple[bytes, bytes] | _Entry) -> int:
-    return len(entry[0]) + len(entry[1])
-
-
-def _pop(batches: deque[Item]) -> Item | None:
-    try:
-        return batches.popleft()
-    except IndexError:
-        return None
+def _predecessors(keys: list[bytes]) -> dict[int, int]:
+    last: dict[bytes, int] = {}
+    predecessors = {}
+    for index, key in enumerate(keys):
+        if key in last:
+            predecessors[index] = last[key]
+        last[key] = index
+    return predecessors

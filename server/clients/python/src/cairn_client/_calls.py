@@ -17,7 +17,7 @@ from ._connection import Connection, R
 from ._errors import CairnError
 from ._nodes import Nodes
 from ._range import Range
-from ._runtime import Runtime
+from ._runtime import Item, Runtime
 from ._turns import Turns
 from ._window import ClientTimeout, Window
 
@@ -36,6 +36,7 @@ class Calls:
     def __init__(self, nodes: Nodes, timeout: float) -> None:
         self.nodes = nodes
         self.timeout: float = ClientTimeout(timeout)
+        self.value_bytes = 0  # the mean of the latest answer to a MultiGet
         self._offsets = nodes.offsets
         self._budget = RetryBudget()
         self._sequence = itertools.count(1)
@@ -78,20 +79,27 @@ class Calls:
         key, level = request.key, request.consistency
         if level == SESSION:
             request.seen.extend(self._seen_through(key, key))
-        answer = await self._repeat(request, response, timeout)
+        answer = response.FromString(await self._repeat(request, response, timeout))
         self._offsets.on_response(key, answer.header, level == STRONG)
         return answer
 
-    async def multi_get(
-        self, keys: list[bytes], level: int, timeout: float
-    ) -> list[wire.Value | None]:
+    async def multi_get(self, keys: list[bytes], level: int, timeout: float) -> bytes:
+        """Returns the serialized response, whose offsets the caller must note."""
         request = wire.MultiGetRequest(keys=keys, consistency=level)
         if level == SESSION:
             request.seen.extend(self._seen_through(min(keys), max(keys)))
-        answer = await self._repeat(request, wire.MultiGetResponse, timeout)
-        for seen in answer.seen:
-            self._offsets.on_range(seen, seen)
-        return [each.value if each.HasField("value") else None for each in answer.values]
+        return await self._repeat(request, wire.MultiGetResponse, timeout)
+
+    async def page(self, request: wire.PageRequest, timeout: float) -> wire.PageResponse | None:
+        """Returns None if it takes a scan: the entries are too large, or a node is too old."""
+        try:
+            return wire.PageResponse.FromString(
+                await self._repeat(request, wire.PageResponse, timeout)
+            )
+        except CairnError as error:
+            if error.reason in ("ANSWER_TOO_LARGE", "UNIMPLEMENTED", "INVALID_OPERATION"):
+                return None
+            raise
 
     def _seen_through(self, first: bytes, last: bytes) -> list[wire.Seen]:
         keys = Range.through(first, last, self.nodes.limits.max_key_bytes)
@@ -112,10 +120,10 @@ class Calls:
         self,
         request: Message,
         timeout: float,
-        send: Callable[[Attempts], Awaitable[R]],
+        send: Callable[[Attempts], Awaitable[Item]],
         *,
         is_write: bool,
-    ) -> R:
+    ) -> Item:
         runtime = self._enter()
         kind = is_write, getattr(request, "consistency", STRONG)
         window = self._windows.get(kind) or self._windows.setdefault(kind, Window(runtime))
@@ -125,13 +133,15 @@ class Calls:
             lambda left: send(Attempts(self.nodes, left, self._budget, is_write=is_write)),
         )
 
-    async def _repeat(self, request: Message, response: type[R], timeout: float) -> R:
-        async def send(attempts: Attempts) -> R:
+    async def _repeat(self, request: Message, response: type[R], timeout: float) -> bytes:
+        async def send(attempts: Attempts) -> bytes:
             while True:
                 try:
                     connection = await attempts.connect()
-                    answer = await connection.call(request, response, attempts.timeout)
+                    answer = await connection.call_unparsed(request, response, attempts.timeout)
                 except CairnError as error:
+                    if response is wire.PageResponse and error.reason == "UNIMPLEMENTED":
+                        raise  # the connection is still good for a scan
                     attempts.on_failure(error)
                 else:
                     self._budget.on_success()
@@ -156,7 +166,9 @@ class Calls:
             send = partial(self._apply_once, _deciding_key(request), request, wire.TxnResponse)
             answer = await self._queue(request, timeout, send, is_write=True)
         else:
-            answer = await self._repeat(request, wire.TxnResponse, timeout)
+            answer = wire.TxnResponse.FromString(
+                await self._repeat(request, wire.TxnResponse, timeout)
+            )
         for seen in answer.seen:
             self._offsets.on_range(seen, seen)
         return answer
@@ -172,6 +184,9 @@ class Calls:
             sent = False
             try:
                 connection = await attempts.connect()
+                if not connection.has_bounds and _has_bounds(request):  # it might ignore them
+                    message = f"try_increment needs Cairn 0.8: upgrade {connection.endpoint}."
+                    raise CairnError("UNIMPLEMENTED", message)
                 if attempts.maybe_applied:
                     write_id.attempt += 1
                 else:
@@ -236,6 +251,10 @@ class Calls:
             except CairnError as error:
                 attempts.maybe_applied = sent and error.outcome != "NOT_APPLIED"
                 attempts.on_failure(error, repeatable=not attempts.maybe_applied)
+
+
+def _has_bounds(request: Message) -> bool:
+    return isinstance(request, wire.IncrementRequest) and request.HasField("min")
 
 
 def _deciding_key(request: wire.TxnRequest) -> bytes:

@@ -27,13 +27,14 @@ from ._arguments import (
     encode_key,
     key_decoder,
 )
-from ._bulk import BulkWrite, multi_get
+from ._bulk import BulkWrite
 from ._calls import Calls
 from ._lock import Lease, Lock, release_all
+from ._multi_get import data_only, multi_get
 from ._nodes import Nodes
 from ._range import Range
 from ._runtime import Runtime
-from ._scan import Chunk, Chunks, Scan
+from ._scan import Chunk, Chunks, Scan, keys_of
 from ._settings import Credentials, File, parse_endpoints
 from ._tasks import Tasks
 from ._transaction import Result, Transaction, transact
@@ -85,6 +86,21 @@ class Entry(Generic[T]):
     value: T
     version: int
     ttl: float | None
+
+
+@dataclass(frozen=True)
+class Increment:
+    """The result of `try_increment`, which is true if the increment was applied.
+
+    `value` is the counter's number in either case, and `ttl` is as in an Entry.
+    """
+
+    applied: bool
+    value: int
+    ttl: float | None
+
+    def __bool__(self) -> bool:
+        return self.applied
 
 
 class Opening(Coroutine[Any, Any, Resource]):
@@ -161,8 +177,8 @@ class Client(Generic[T]):
         """Returns the keys' values in their order, with None for a key that does not exist."""
         consistency = arguments.consistency(level, arguments.READ_LEVELS)
         raw, limit = arguments.encode_keys(keys), self._calls.limit(timeout)
-        values = await multi_get(self._calls, raw, consistency, limit)
-        return [None if value is None else self._decode(value.data) for value in values]
+        values = await multi_get(self._calls, raw, consistency, limit, data_only)
+        return arguments.decode_all(self._decode, values)
 
     async def exists(
         self, key: Key, *, level: ReadLevel = "strong", timeout: Duration | None = None
@@ -255,6 +271,31 @@ class Client(Generic[T]):
         seconds = self._calls.seconds(timeout)
         return (await self._calls.write(request, wire.IncrementResponse, seconds)).value
 
+    async def try_increment(
+        self,
+        key: Key,
+        delta: int = 1,
+        *,
+        min: int | None = None,
+        max: int | None = None,
+        ttl: Duration | None = None,
+        timeout: Duration | None = None,
+    ) -> Increment:
+        """Like `increment`, but writes nothing if the sum would be below `min` or above `max`."""
+        least = -(2**63) if min is None else arguments.integer(min, "min")
+        if max is not None and arguments.integer(max, "max") < least:
+            raise ValueError(f"min must not be greater than max, but {min} > {max}")
+        request = wire.IncrementRequest(
+            key=encode_key(key),
+            delta=arguments.integer(delta, "delta"),
+            ttl_millis=arguments.ttl_millis(ttl),
+            min=least,  # always, because a node that knows no bounds reports no time left either
+            max=max,
+        )
+        seconds = self._calls.seconds(timeout)
+        answer = await self._calls.write(request, wire.IncrementResponse, seconds)
+        return Increment(not answer.not_met, answer.value, answer.ttl_millis / 1000 or None)
+
     async def set_expiry(
         self,
         key: Key,
@@ -312,7 +353,11 @@ class Client(Generic[T]):
         keys = Range.of(prefix, start, end)
         chunks = self._chunks(wire.ScanResponse, keys, after, reverse, limit, level, timeout)
         decode_key = key_decoder(self._decode, prefix, start, end, after)
-        return Scan(chunks, "entries", lambda each: self._entry(decode_key(each.key), each.value))
+
+        def entry(each: wire.Entry) -> Entry[Any]:
+            return self._entry(decode_key(each.key), each.value)
+
+        return Scan(chunks, lambda chunk: map(entry, chunk.entries))
 
     @overload
     def keys(self, prefix: Data = "", **options: Unpack[ScanOptions[Data]]) -> Scan[T]: ...
@@ -335,7 +380,8 @@ class Client(Generic[T]):
         """Like `scan`, but transfers only the keys."""
         keys = Range.of(prefix, start, end)
         chunks = self._chunks(wire.KeysResponse, keys, after, reverse, limit, level, timeout)
-        return Scan(chunks, "keys", key_decoder(self._decode, prefix, start, end, after))
+        decode_key = key_decoder(self._decode, prefix, start, end, after)
+        return Scan(chunks, lambda chunk: map(decode_key, keys_of(chunk)))
 
     def _chunks(
         self,

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable
+import threading
 from time import monotonic
 from typing import Any, Generic, TypeVar
 
@@ -11,9 +11,8 @@ import grpc
 from google.protobuf.message import Message
 
 from . import _wire as wire
-from ._arguments import EVENTUAL, SESSION
-from ._batch import FIELDS, MAX_REQUEST_BYTES, Batches, trailers_of
 from ._errors import CairnError, Outcome
+from ._pipeline import FIELDS, MAX_REQUEST_BYTES, Pipeline, trailers_of
 from ._runtime import Mailbox, Messages, Runtime
 from ._settings import Credentials
 
@@ -27,14 +26,13 @@ _OPTIONS = (
     ("grpc.use_local_subchannel_pool", 1),  # a new channel must not inherit a hung connection
     ("grpc.max_receive_message_length", -1),  # the nodes have the limits
 )
-_BATCH_FROM_CALLS = 8
+_PIPELINE_FROM_CALLS = 8  # at once; or in one period, if the runtime prefers streams
 _CALLS_AT_PROXY = 100  # the usual limit for one HTTP/2 connection
 _SILENT_AFTER_SECONDS = 0.9
 _CODES = {code.value[0]: code.name for code in grpc.StatusCode}
 _SERVICES = {"Describe": "Cluster", "Watch": "ChangeFeed"}
 _REFUSED = {"UNAUTHENTICATED", "PERMISSION_DENIED", "UNIMPLEMENTED"}
 _BROKEN = {"UNAVAILABLE", "CANCELLED", "INTERNAL", "UNKNOWN"}
-_READS = (wire.GetResponse, wire.ExistsResponse)
 # The standard health check, whose two messages have one field each.
 _CHECK_PATH, _CHECK_SERVEZ, _NOT_SERVING = "/grpc.health.v1.Health/Check", b"\n\6servez", b"\10\2"
 
@@ -47,6 +45,7 @@ class Connection:
     is_serving = True  # according to the last health check
     is_used = False  # since the last health check
     is_closed = False
+    has_bounds = False  # for increments
     round_trip = 0.0
 
     def __init__(self, endpoint: str, credentials: Credentials, runtime: Runtime) -> None:
@@ -56,9 +55,10 @@ class Connection:
         self.streams: set[Stream[Any]] = set()
         self._credentials = credentials
         self._in_flight: list[None] = []  # a counter that needs no lock
-        self._pipelines: set[Messages] = set()
-        # Reads that any replica can answer never wait for a batch that needs a leader.
-        self._batches = {is_weak: Batches(runtime, self._pipeline) for is_weak in (False, True)}
+        self._calls_in_period = 0
+        self._mutex = threading.RLock()  # guards the pipelines; a signal handler may make a call
+        self._pipeline: Pipeline | None = None  # takes new operations
+        self._pipelines: list[Pipeline] = []
         self._unanswered_since = math.inf
         tls = credentials.ca and grpc.ssl_channel_credentials(
             credentials.ca, credentials.key, credentials.certificate
@@ -94,46 +94,60 @@ class Connection:
             self.is_suspect = True
 
     async def call(self, request: Message, response: type[R], timeout: float) -> R:
+        return response.FromString(await self.call_unparsed(request, response, timeout))
+
+    async def call_unparsed(self, request: Message, response: type[R], timeout: float) -> bytes:
         data = self._serialize(request)
         self._in_flight.append(None)
         try:
-            busy = len(self._in_flight) >= _BATCH_FROM_CALLS
-            if not (busy and response in FIELDS and len(data) <= MAX_REQUEST_BYTES):
-                metadata = self._credentials.metadata
-                return response.FromString(
-                    await self._channel.call(_path(response), data, timeout, metadata)
-                )
-            level = getattr(request, "consistency", None) if response in _READS else None
-            batches = self._batches[level in (EVENTUAL, SESSION)]
-            answer = await batches.call(FIELDS[response], data, timeout)
-            if answer.HasField("failure"):
-                failure = answer.failure
-                raise self._error(_CODES[failure.code], failure.message, trailers_of(failure))
-            return response.FromString(getattr(answer, FIELDS[response]))
+            field = FIELDS.get(response) if len(data) <= MAX_REQUEST_BYTES else None
+            if field and (pipeline := self._pipeline_if_busy()):
+                answer = await pipeline.call(field, data, timeout)
+                if answer is not None and not answer.HasField("failure"):
+                    found: bytes = getattr(answer, field)
+                    return found
+                if answer is not None:
+                    failure = answer.failure
+                    raise self._error(_CODES[failure.code], failure.message, trailers_of(failure))
+            metadata = self._credentials.metadata
+            return await self._channel.call(_path(response), data, timeout, metadata)
         except (grpc.RpcError, ValueError) as error:
             raise self.translate(error) from None
         finally:
             self._in_flight.pop()
 
-    async def _pipeline(
-        self,
-        request: wire.PipelineRequest,
-        timeout: float,
-        on_answer: Callable[[wire.PipelineAnswer], None],
-    ) -> None:
-        metadata = self._credentials.metadata
-        try:
-            path = _path(wire.PipelineResponse)
-            messages = self._channel.stream(path, request.SerializeToString(), timeout, metadata)
-            self._pipelines.add(messages)
-            try:
-                while (data := await messages.next()) is not None:
-                    for answer in wire.PipelineResponse.FromString(data).answers:
-                        on_answer(answer)
-            finally:
-                self._pipelines.discard(messages)
-        except (grpc.RpcError, ValueError) as error:
-            raise self.translate(error) from None
+    def _pipeline_if_busy(self) -> Pipeline | None:
+        self._calls_in_period += 1
+        calls = self._calls_in_period if self.runtime.prefers_streams else len(self._in_flight)
+        if calls < _PIPELINE_FROM_CALLS:
+            return None
+        return self._pipeline or self._open_pipeline()
+
+    def _open_pipeline(self) -> Pipeline | None:
+        """Once in a period. If the stream ends early, the period's other calls travel alone."""
+        with self._mutex:
+            if self._pipeline is None and not self.is_closed:
+                pipeline = self._pipeline = Pipeline(self.runtime)
+                self._pipelines.append(pipeline)
+                path, metadata = _path(wire.PipelineResponse), self._credentials.metadata
+                pipeline.start(
+                    lambda sent: self._channel.duplex(path, sent, metadata), self.translate
+                )
+            return self._pipeline
+
+    def end_period(self) -> None:
+        """Lets the pipeline drain, so that later calls open a new one. Called about once a second.
+
+        A proxy that balances calls sends the health checks to other nodes than an old stream, so
+        nothing else would move that stream away from a node that is cut off. A short life also
+        keeps it within a proxy's timeouts, and lets a GOAWAY take effect.
+        """
+        with self._mutex:
+            self._pipeline, self._calls_in_period = None, len(self._in_flight)
+            pipelines = [each for each in self._pipelines if not each.has_ended]
+            self._pipelines = pipelines.copy()
+        for pipeline in pipelines:
+            pipeline.retire()
 
     def stream(self, request: Message, response: type[R]) -> Stream[R]:
         data = self._serialize(request)
@@ -186,8 +200,10 @@ class Connection:
             self.is_closed = self.is_broken = True
             for stream in self.streams.copy():
                 stream.close()
-            for pipeline in self._pipelines.copy():
-                pipeline.cancel()
+            with self._mutex:
+                pipelines, self._pipelines = self._pipelines, []
+            for pipeline in pipelines:
+                pipeline.close()
             await self._channel.close()
 
 

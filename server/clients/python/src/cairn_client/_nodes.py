@@ -188,6 +188,7 @@ class Nodes:
         if described.header.cluster_id != self._cluster_id:
             raise CairnError("OTHER_CLUSTER", f"{endpoint} belongs to another cluster.")
         self.limits = connection.limits = described.limits
+        connection.has_bounds = "PAGES" in described.capabilities
         self.offsets.on_description(described.shards)
 
     def _accept(self, connection: Connection) -> list[Connection]:
@@ -219,6 +220,7 @@ class Nodes:
                 if not is_needed and (connection is not self._current or connection.is_broken):
                     return
                 connection.is_used = False
+                connection.end_period()
                 if is_needed and not connection.is_broken:
                     await self._check(connection)
                 check_at = monotonic() + _CHECK_INTERVAL_SECONDS

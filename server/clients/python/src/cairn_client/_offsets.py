@@ -74,8 +74,8 @@ class Offsets:
             shard.write_offset = offset
             shard.fresh_until = monotonic() + _FRESH_SECONDS
 
-    def shard_start(self, key: bytes) -> bytes:
-        return self._shard_of(key).keys.start
+    def shard_end(self, key: bytes) -> bytes:
+        return self._shard_of(key).keys.end
 
     def for_write(self, key: bytes) -> int | None:
         shard = self._shard_of(key)

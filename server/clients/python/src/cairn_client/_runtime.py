@@ -12,6 +12,8 @@ JOIN_SECONDS = 1.0
 Item = TypeVar("Item")
 Work = Coroutine[Any, Any, None]
 Metadata = tuple[tuple[str, str], ...]
+# Returns the next message to send, or None after the last.
+Requests = Callable[[], Coroutine[Any, Any, bytes | None]]
 
 
 class Mailbox(Protocol[Item]):
@@ -43,10 +45,16 @@ class Channel(Protocol):
         self, path: str, data: bytes, timeout: float | None, metadata: Metadata
     ) -> Messages: ...
 
+    def duplex(self, path: str, requests: Requests, metadata: Metadata) -> Messages:
+        """Starts a call that streams both ways. Raises RuntimeError if no thread can start."""
+
     async def close(self) -> None: ...
 
 
 class Runtime(Protocol):
+    # True if a stream is cheaper than a call even for one request at a time.
+    prefers_streams: bool
+
     def enter(self) -> object:
         """Returns the event loop, if any. Raises RuntimeError if the caller cannot use it."""
 

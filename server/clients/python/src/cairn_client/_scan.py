@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from typing import Any, Generic, TypeVar
 
 from . import _forks as forks
@@ -17,9 +17,14 @@ from ._runtime import Item
 
 Chunk = TypeVar("Chunk", wire.ScanResponse, wire.KeysResponse)
 
+_MAX_PAGE_ENTRIES = 1000
+
 
 class Chunks(Generic[Chunk]):
-    """The messages of a Scan or Keys call, whose requests have the same fields."""
+    """The messages of a Scan or Keys call, whose requests have the same fields.
+
+    A short scan asks for pages instead, which wait their turn like gets and need no stream.
+    """
 
     def __init__(
         self,
@@ -43,10 +48,13 @@ class Chunks(Generic[Chunk]):
         self._is_time_new = False  # the last message had keys, so the timeout starts again
         self._has_keys = False
         self._keys = keys
+        self._is_paged = level != ONE_MOMENT and count is not None and count <= _MAX_PAGE_ENTRIES
         self._has_ended = count == 0 or keys.is_empty()
 
-    async def next(self) -> Chunk | None:
+    async def next(self) -> Chunk | wire.PageResponse | None:
         try:
+            if self._is_paged and not self._has_ended and (page := await self._next_page()):
+                return page
             return None if self._has_ended else await self._next()
         except Exception:
             self.close()
@@ -55,6 +63,30 @@ class Chunks(Generic[Chunk]):
             self._close_stream()
             self._is_time_new = True
             raise
+
+    async def _next_page(self) -> wire.PageResponse | None:
+        scan = self._request
+        request = wire.PageRequest(
+            range=scan.range,
+            reverse=scan.reverse,
+            limit=scan.limit,
+            consistency=scan.consistency,
+            after=scan.after,
+            keys_only=self._response is wire.KeysResponse,
+        )
+        if scan.consistency == SESSION:
+            request.seen.extend(self._calls.nodes.offsets.for_session(self._keys))
+        page = await self._calls.page(request, self._limit())
+        if page is None:
+            self._is_paged = False
+            return None
+        self._on_chunk(page)
+        if page.HasField("rest"):
+            scan.range.CopyFrom(page.rest)
+            scan.after = b""
+        else:
+            self.close()
+        return page
 
     async def _next(self) -> Chunk | None:
         request, nodes = self._request, self._calls.nodes
@@ -86,7 +118,7 @@ class Chunks(Generic[Chunk]):
             self._on_chunk(chunk)
             return chunk
 
-    def _on_chunk(self, chunk: Chunk) -> None:
+    def _on_chunk(self, chunk: Chunk | wire.PageResponse) -> None:
         request = self._request
         if chunk.HasField("read"):
             self._calls.nodes.offsets.on_range(chunk.read, chunk.header)
@@ -116,12 +148,15 @@ class Chunks(Generic[Chunk]):
             self._stream.abandon()
 
 
+def keys_of(chunk: wire.KeysResponse | wire.PageResponse) -> Iterable[bytes]:
+    return chunk.keys if isinstance(chunk, wire.KeysResponse) else [e.key for e in chunk.entries]
+
+
 class Scan(Generic[Item]):
     """An asynchronous iterator of entries or keys. Its stream ends when it is closed or dropped."""
 
-    def __init__(self, chunks: Chunks[Any], field: str, convert: Callable[[Any], Item]) -> None:
+    def __init__(self, chunks: Chunks[Any], convert: Callable[[Any], Iterator[Item]]) -> None:
         self._chunks = chunks
-        self._field = field
         self._convert = convert
         self._unread: Iterator[Item] = iter(())
 
@@ -137,7 +172,7 @@ class Scan(Generic[Item]):
     async def _fetch(self) -> bool:
         """Returns False at the end of the scan."""
         if (chunk := await self._chunks.next()) is not None:
-            self._unread = map(self._convert, getattr(chunk, self._field))
+            self._unread = self._convert(chunk)
         return chunk is not None
 
     async def aclose(self) -> None:

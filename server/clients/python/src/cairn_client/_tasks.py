@@ -9,7 +9,7 @@ from typing import Any, Generic, cast
 
 import grpc
 
-from ._runtime import JOIN_SECONDS, Item, Metadata, Work
+from ._runtime import JOIN_SECONDS, Item, Metadata, Requests, Work
 
 _GRACE_SECONDS = 1.0
 
@@ -66,6 +66,19 @@ class Messages:
         _schedule(self._loop, self.cancel)
 
 
+class _Sent:
+    def __init__(self, requests: Requests) -> None:
+        self._requests = requests
+
+    def __aiter__(self) -> "_Sent":
+        return self
+
+    async def __anext__(self) -> bytes:
+        if (request := await self._requests()) is None:
+            raise StopAsyncIteration
+        return request
+
+
 def _schedule(loop: asyncio.AbstractEventLoop, action: Callable[[], object]) -> None:
     with contextlib.suppress(RuntimeError):  # the loop is closed
         loop.call_soon_threadsafe(action)
@@ -102,6 +115,9 @@ class Channel:
     def stream(self, path: str, data: bytes, timeout: float | None, metadata: Metadata) -> Messages:
         return Messages(self._open().unary_stream(path)(data, timeout=timeout, metadata=metadata))
 
+    def duplex(self, path: str, requests: Requests, metadata: Metadata) -> Messages:
+        return Messages(self._open().stream_stream(path)(_Sent(requests), metadata=metadata))
+
     def _open(self) -> Any:
         if self._channel is None:
             raise ValueError("The channel was closed.")
@@ -115,6 +131,8 @@ class Channel:
 
 
 class Tasks:
+    prefers_streams = True
+
     def __init__(self) -> None:
         self._loop: asyncio.AbstractEventLoop | None = None
         self._tasks: set[asyncio.Task[None]] = set()

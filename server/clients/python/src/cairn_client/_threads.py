@@ -14,7 +14,7 @@ from typing import Any, Generic, NoReturn
 import grpc
 import grpc.experimental.gevent
 
-from ._runtime import JOIN_SECONDS, Item, Metadata, Work
+from ._runtime import JOIN_SECONDS, Item, Metadata, Requests, Work
 
 _SPARE_GEVENT_THREADS = 10
 
@@ -76,6 +76,10 @@ class Channel:
     def stream(self, path: str, data: bytes, timeout: float | None, metadata: Metadata) -> Messages:
         return Messages(self._channel.unary_stream(path)(data, timeout, metadata))
 
+    def duplex(self, path: str, requests: Requests, metadata: Metadata) -> Messages:
+        sent = iter(lambda: run(requests()), None)
+        return Messages(self._channel.stream_stream(path)(sent, None, metadata))
+
     async def close(self) -> None:
         self._channel.close()
 
@@ -84,7 +88,7 @@ class _ClosedChannel:
     def unary_unary(self, path: str) -> NoReturn:
         raise ValueError("The channel is closed.")
 
-    unary_stream = unary_unary
+    unary_stream = stream_stream = unary_unary
 
 
 class GeventChannel(Channel):
@@ -123,6 +127,8 @@ class GeventChannel(Channel):
 
 
 class Threads:
+    prefers_streams = False  # each message would pass through two more threads
+
     def __init__(self) -> None:
         self._threads: set[threading.Thread] = set()
 

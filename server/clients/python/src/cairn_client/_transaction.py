@@ -26,9 +26,9 @@ from ._arguments import (
     ttl_millis,
 )
 from ._background import Background
-from ._bulk import multi_get
 from ._calls import Calls, Limit
 from ._errors import CairnError
+from ._multi_get import multi_get, with_versions
 from ._operations import Handle, Operations
 from ._range import Range, merged
 from ._scan import Chunks
@@ -110,7 +110,7 @@ class Transaction(Handle, Generic[T]):
             raw = encode_keys(keys)
             unread = [key for key in dict.fromkeys(raw) if self._must_read(key)]
             values = await self._turn.read(
-                unread, lambda: multi_get(self._calls, unread, STRONG, self._limit)
+                unread, lambda: multi_get(self._calls, unread, STRONG, self._limit, with_versions)
             )
         for key, value in zip(unread, values, strict=True):
             self._note_read(key, value)

@@ -125,7 +125,9 @@ _classes = message_classes(
     "EhQKBWRlbHRhGAIgASgSUgVkZWx0YRIdCgp0dGxfbWlsbGlzGAMgASgEUgl0dGxNaWxsaXMiaAoPUGlwZWxpbmVGYWls"
     "dXJlEhIKBGNvZGUYASABKAVSBGNvZGUSGAoHbWVzc2FnZRgCIAEoCVIHbWVzc2FnZRInCgdkZXRhaWxzGAMgAygLMg0u"
     "Y2Fpcm4udjEuQW55UgdkZXRhaWxzIjYKA0FueRIZCgh0eXBlX3VybBgBIAEoCVIHdHlwZVVybBIUCgV2YWx1ZRgCIAEo"
-    "DFIFdmFsdWViBnByb3RvMw=="
+    "DFIFdmFsdWUiUgoMRmxhdE11bHRpR2V0EiQKBnZhbHVlcxgCIAEoCzIULmNhaXJuLnYxLkZsYXRWYWx1ZXMSHAoEc2Vl"
+    "bhgDIAMoCzIOLmNhaXJuLnYxLlNlZW4iLwoKRmxhdFZhbHVlcxIhCgV2YWx1ZRgBIAEoCzISLmNhaXJuLnYxLkZsYXRE"
+    "YXRhIhgKCEZsYXREYXRhEgwKBGRhdGEYASADKAxiBnByb3RvMw=="
 )
 ErrorInfo = _classes["ErrorInfo"]
 DescribeRequest = _classes["DescribeRequest"]
@@ -180,3 +182,6 @@ TxnPut = _classes["TxnPut"]
 TxnIncrement = _classes["TxnIncrement"]
 PipelineFailure = _classes["PipelineFailure"]
 Any = _classes["Any"]
+FlatMultiGet = _classes["FlatMultiGet"]
+FlatValues = _classes["FlatValues"]
+FlatData = _classes["FlatData"]

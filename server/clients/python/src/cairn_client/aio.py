@@ -1,6 +1,6 @@
 """The client for asyncio. Start with `connect`."""
 
-from ._client import Client, Entry, connect
+from ._client import Client, Entry, Increment, connect
 from ._errors import CairnError, PutAllError
 from ._lock import Lock
 from ._scan import Scan
@@ -13,6 +13,7 @@ __all__ = [
     "Change",
     "Client",
     "Entry",
+    "Increment",
     "Lock",
     "PutAllError",
     "Scan",
