@@ -27,6 +27,7 @@
     <jetcd.version>0.8.7</jetcd.version>
     <lettuce.version>7.9.0.RELEASE</lettuce.version>
     <lettuce.netty.version>4.2.22.Final</lettuce.netty.version>
+    <jedis.version>8.0.2</jedis.version>
     <spring-boot.version>4.2.1</spring-boot.version>
     <spring-session.version>4.2.0</spring-session.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>

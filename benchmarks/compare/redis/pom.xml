@@ -7,11 +7,12 @@
     <version>0.8.0</version>
   </parent>
   <artifactId>compare-redis</artifactId>
-  <name>Cairn compared: Lettuce</name>
+  <name>Cairn compared: Lettuce and Jedis</name>
 
   <dependencies>
     <dependency><groupId>io.cairn.compare</groupId><artifactId>compare-harness</artifactId></dependency>
     <dependency><groupId>io.lettuce</groupId><artifactId>lettuce-core</artifactId></dependency>
+    <dependency><groupId>redis.clients</groupId><artifactId>jedis</artifactId><version>${jedis.version}</version></dependency>
     <!-- Lettuce uses epoll when it is there; Cairn's client brings it along. -->
     <dependency><groupId>io.netty</groupId><artifactId>netty-transport-native-epoll</artifactId><version>${lettuce.netty.version}</version><classifier>linux-x86_64</classifier><scope>runtime</scope></dependency>
     <dependency><groupId>io.netty</groupId><artifactId>netty-transport-native-epoll</artifactId><version>${lettuce.netty.version}</version><classifier>linux-aarch_64</classifier><scope>runtime</scope></dependency>

@@ -70,6 +70,12 @@ public interface Target extends AutoCloseable {
     return "Java " + Runtime.version();
   }
 
+  /** Returns the version in the name of the jar that has this class. */
+  static String jarVersion(Class<?> type) {
+    String jar = type.getProtectionDomain().getCodeSource().getLocation().getPath();
+    return jar.replaceAll(".*-(\\d[^/]*)\\.jar", "$1");
+  }
+
   /** Ends what a call has set up, because an open watch would slow down the next load. */
   default void endLoad() {}
 

@@ -58,6 +58,8 @@ final class Rows {
     return List.of(
         java.row("get", 1).atLeast(0.6),
         java.row("put", 1).atLeast(0.9),
+        besideJedis(java.calls("get", 1)),
+        besideJedis(java.calls("put", 1)),
         java.row("get", 64),
         java.row("put", 64),
         java.row("async-get", 1),
@@ -73,6 +75,11 @@ final class Rows {
         java.besideEtcd("scan", 1),
         java.large("async-get", 64),
         java.large("put", 1));
+  }
+
+  private static Row besideJedis(Calls calls) {
+    Calls jedis = calls.at(VALKEY).of("jedis-" + calls.feature());
+    return new Row("java/" + calls.feature() + "-beside-jedis:1", calls, jedis);
   }
 
   private static List<Row> node() {

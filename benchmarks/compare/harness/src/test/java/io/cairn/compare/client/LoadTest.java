@@ -24,6 +24,22 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class LoadTest {
   @Test
+  void aWrongResultOfAFeatureCountsAsAFailureAndNotAsACall() throws Exception {
+    try (ExecutorService pool = Executors.newCachedThreadPool()) {
+      Feature rightOnlyInThreadZero =
+          thread -> {
+            if (thread == 2) {
+              throw new IllegalStateException("refused");
+            }
+            return thread == 0;
+          };
+      Measured result = Load.measure(rightOnlyInThreadZero, pool, 3, 0);
+      assertThat(result.operations()).isEqualTo(1);
+      assertThat(result.failed()).isEqualTo(2);
+    }
+  }
+
+  @Test
   void fillPutsEachKeyOnce() throws Exception {
     Set<String> put = new TreeSet<>();
     AtomicLong count = new AtomicLong();

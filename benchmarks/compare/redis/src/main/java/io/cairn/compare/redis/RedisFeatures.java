@@ -12,19 +12,24 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
+import redis.clients.jedis.HostAndPort;
+import redis.clients.jedis.Jedis;
 
 /**
  * The features of a single Redis, through Lettuce's blocking calls. Threads share one connection,
- * as Lettuce advises, except in transactions.
+ * as Lettuce advises, except in transactions. Jedis does its I/O on the caller's thread, which
+ * suits one call at a time best, so "jedis-get" and "jedis-put" show that too.
  */
 final class RedisFeatures {
   private static final int MSET_KEYS = 1_000;
 
   private final Master master;
+  private final String endpoint;
   private final List<StatefulRedisConnection<byte[], byte[]>> connections = new ArrayList<>();
 
-  RedisFeatures(Master master) {
+  RedisFeatures(Master master, String endpoint) {
     this.master = master;
+    this.endpoint = endpoint;
   }
 
   Feature open(String feature, int threads, Entries entries) {
@@ -58,8 +63,22 @@ final class RedisFeatures {
       }
       case "transact" -> thread -> transact(connections.get(thread), entries.some(2));
       case "increment" -> _ -> shared.incr(entries.anyCounter()) > 0;
+      case "jedis-get", "jedis-put" -> jedis(feature.equals("jedis-get"), entries);
       default -> throw new IllegalArgumentException("there is no feature " + feature);
     };
+  }
+
+  /** For one thread. */
+  private Feature jedis(boolean isGet, Entries entries) {
+    Jedis jedis = new Jedis(HostAndPort.from(endpoint));
+    Feature calls =
+        _ -> {
+          Entry entry = entries.any();
+          return isGet
+              ? Arrays.equals(jedis.get(entry.key()), entry.value())
+              : jedis.set(entry.key(), entry.value()).equals("OK");
+        };
+    return calls.closing(List.of(jedis));
   }
 
   private static boolean hasValues(RedisCommands<byte[], byte[]> commands, List<Entry> expected) {

@@ -13,6 +13,7 @@ import io.lettuce.core.ScriptOutputType;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import redis.clients.jedis.Jedis;
 
 /**
  * Redis with one connection to the master for writes, which WAIT blocks, and two for gets. Redis
@@ -32,7 +33,7 @@ public final class RedisTarget implements Target {
 
   private RedisTarget(List<String> endpoints, String variant) {
     this.master = new Master(endpoints, variant);
-    this.features = new RedisFeatures(master);
+    this.features = new RedisFeatures(master, endpoints.getFirst());
     this.writer = master.connect(1).get(0);
     this.readers = master.connect(2);
   }
@@ -93,6 +94,11 @@ public final class RedisTarget implements Target {
     Connection reader = readers.get(gets.getAndIncrement() & 1);
     answer.from(reader.commands().get(key), found -> Arrays.equals(found, value));
     reader.flushSoon();
+  }
+
+  @Override
+  public String version() {
+    return "Jedis " + Target.jarVersion(Jedis.class);
   }
 
   @Override

@@ -158,16 +158,8 @@ public final class SpringTarget implements Target {
     return "Spring Boot %s, Spring Data Redis %s, Spring Session %s"
         .formatted(
             SpringBootVersion.getVersion(),
-            jarVersion(RedisCacheManager.class),
-            jarVersion(Session.class));
-  }
-
-  private static String jarVersion(Class<?> type) {
-    return type.getProtectionDomain()
-        .getCodeSource()
-        .getLocation()
-        .getPath()
-        .replaceAll(".*-(\\d.*)\\.jar", "$1");
+            Target.jarVersion(RedisCacheManager.class),
+            Target.jarVersion(Session.class));
   }
 
   @Override

@@ -1,0 +1,4 @@
+@NullMarked
+package io.cairn.compare.interfaces;
+
+import org.jspecify.annotations.NullMarked;
