@@ -121,14 +121,15 @@ class Cairn:
                 tx.put(key, value)
             return found
 
-        async def awaiting(tx: aio.Transaction[bytes]) -> object:
+        async def awaiting(tx: aio.Transaction[bytes]) -> list[bytes | None]:
             found = await tx.multi_get(two)
             for key, value in two.items():
                 tx.put(key, value)
             return found
 
         if isinstance(self.store, aio.Client):
-            return self.store.transact(awaiting)
+            found: Awaitable[list[bytes | None]] = self.store.transact(awaiting)
+            return found
         return self.store.transact(blocking)
 
     def lock(self, client: cairn_client.Client[bytes] | aio.Client[bytes]) -> object:

@@ -55,7 +55,8 @@ public final class CairnTarget implements Target {
         CairnClient.builder()
             .endpoints(String.join(",", endpoints))
             .pipelining(!variant.equals("unary"));
-    if (Target.authorityOrNull(variant) instanceof Path authority) {
+    Path authority = Target.authorityOrNull(variant);
+    if (authority != null) {
       builder.tls(authority);
     }
     return new CairnTarget(endpoints.size(), builder.build(), builder::build);

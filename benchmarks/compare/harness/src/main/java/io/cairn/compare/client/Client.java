@@ -126,7 +126,8 @@ public final class Client {
         return time(Objects.requireNonNull(opened), Long.parseLong(words[1])).toLine();
       }
       case "close" -> {
-        if (Objects.requireNonNull(opened).feature instanceof Feature feature) {
+        Feature feature = Objects.requireNonNull(opened).feature;
+        if (feature != null) {
           feature.close();
         }
       }

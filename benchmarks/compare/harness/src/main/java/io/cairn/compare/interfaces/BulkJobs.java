@@ -79,12 +79,13 @@ final class BulkJobs {
   }
 
   private Turn importValkey(Stage stage) throws IOException, InterruptedException {
-    String set = "*3\r\n$3\r\nSET\r\n$%d\r\n%s\r\n$%d\r\n%s\r\n";
     Path file =
         rows(
             stage,
             "rows.resp",
-            (key, value) -> set.formatted(key.length(), key, value.length(), value));
+            (key, value) ->
+                "*3\r\n$3\r\nSET\r\n$%d\r\n%s\r\n$%d\r\n%s\r\n"
+                    .formatted(key.length(), key, value.length(), value));
     String url = "redis://" + stage.endpoints(VALKEY_IMPORT);
     expect("OK", "valkey-cli -u \"$1\" flushall", url);
     String arrived = "errors: 0, replies: " + data.size();

@@ -43,7 +43,8 @@ final class Rows {
     rows.add(bulk.imports().atLeast(1));
     rows.add(bulk.backups().atLeast(0.7));
     rows.add(bulk.restores().atLeast(1.5));
-    if (options.distributionBeforeOrNull() instanceof Path before) {
+    Path before = options.distributionBeforeOrNull();
+    if (before != null) {
       double seconds = options.nodeWarmUpSeconds();
       rows.add(
           new Row("start/new-node", new NewNode(null, seconds), new NewNode(before, seconds))
@@ -160,7 +161,8 @@ final class Rows {
     rows.add(
         new Row(
             "shell/put", new ShellCall(CAIRN, false, null), new ShellCall(VALKEY, false, null)));
-    if (options.distributionBeforeOrNull() instanceof Path before) {
+    Path before = options.distributionBeforeOrNull();
+    if (before != null) {
       rows.add(
           new Row("shell/get-before", get, new ShellCall(CAIRN, true, before))
               .atMost(Figure.TIME, 0.55)

@@ -8,9 +8,8 @@ import io.lettuce.core.api.StatefulRedisConnection;
 import io.lettuce.core.api.sync.RedisCommands;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
 import redis.clients.jedis.HostAndPort;
 import redis.clients.jedis.Jedis;
@@ -50,7 +49,7 @@ final class RedisFeatures {
           };
       case "multi-get" -> _ -> hasValues(shared, entries.some(Entries.MULTI_GET_KEYS));
       case "put-all" -> {
-        List<Map<byte[], byte[]>> groups =
+        List<IdentityHashMap<byte[], byte[]>> groups =
             entries.all().stream()
                 .gather(Gatherers.windowFixed(MSET_KEYS))
                 .map(RedisFeatures::pairs)
@@ -105,7 +104,9 @@ final class RedisFeatures {
     }
   }
 
-  private static Map<byte[], byte[]> pairs(List<Entry> entries) {
-    return entries.stream().collect(Collectors.toMap(Entry::key, Entry::value));
+  private static IdentityHashMap<byte[], byte[]> pairs(List<Entry> entries) {
+    IdentityHashMap<byte[], byte[]> pairs = new IdentityHashMap<>();
+    entries.forEach(entry -> pairs.put(entry.key(), entry.value()));
+    return pairs;
   }
 }
