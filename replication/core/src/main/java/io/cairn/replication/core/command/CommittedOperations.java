@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -166,6 +167,10 @@ public record CommittedOperations(int shard, long epoch, long offset, List<byte[
    * version with which it deleted its first key.
    */
   static List<Long> versions(List<Write> writes, List<CommittedOperations> logged) {
+    if (logged.size() == 1 && logged.getFirst().hasOnlyKeysOf(writes)) {
+      long first = logged.getFirst().offset;
+      return LongStream.range(first, first + writes.size()).boxed().toList();
+    }
     Map<Key, Long> ofKeys = new TreeMap<>();
     List<Map.Entry<byte[], Long>> ofRanges = new ArrayList<>();
     for (CommittedOperations part : logged) {
@@ -198,6 +203,23 @@ public record CommittedOperations(int shard, long epoch, long offset, List<byte[
               .orElse(UNKNOWN_VERSION));
     }
     return versions;
+  }
+
+  /** True if the operations change the keys of these writes, one by one and in their order. */
+  private boolean hasOnlyKeysOf(List<Write> writes) {
+    if (operations.size() != writes.size()) {
+      return false;
+    }
+    for (int i = 0; i < writes.size(); i++) {
+      byte[] operation = operations.get(i);
+      Write write = writes.get(i);
+      if (write.kind() == Write.Kind.CLEAR
+          || !Operation.changesOneKey(operation)
+          || !Operation.key(operation).equals(write.key())) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /**
