@@ -143,8 +143,8 @@ public final class ImportCommand extends BulkCommand {
       names = "--in-flight",
       order = 8,
       paramLabel = "N",
-      defaultValue = "4096",
-      description = "Maximum rows that are sent but not yet acknowledged. Default: 4096.")
+      defaultValue = "4000",
+      description = "Maximum rows that are sent but not yet acknowledged. Default: 4000.")
   int inFlight;
 
   @Mixin BytesOption bytes;

@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
  *     key.
  */
 final class Batches<S> {
-  private static final int MAX_KEYS = 500;
+  private static final int MAX_KEYS = 1_000;
   private static final int MAX_BYTES = 256 << 10;
 
   /** The approximate cost of an entry besides its key and value. */

@@ -33,8 +33,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BulkWriter<E extends BulkWriter.Entry> implements AutoCloseable {
 
-  /** Well within a shard's retry window, so that a batch can be retried after a failover. */
-  public static final int MAX_ENTRIES = 4096;
+  /**
+   * Well within a shard's retry window, so that a batch can be retried after a failover. Half of it
+   * is two full batches.
+   */
+  public static final int MAX_ENTRIES = 4_000;
 
   /** Half of what a node takes on one stream by default. */
   public static final long MAX_BYTES = 4 << 20;
@@ -150,7 +153,10 @@ public final class BulkWriter<E extends BulkWriter.Entry> implements AutoCloseab
   private int newEntries;
 
   private long newBytes;
-  private boolean isLingering;
+
+  /** The number of flushes so far, by which the timer knows that its entries are sent. */
+  private long flushes;
+
   private boolean isFinishing;
 
   public BulkWriter(CairnClient client, Options options, Listener<? super E> listener) {
@@ -179,6 +185,7 @@ public final class BulkWriter<E extends BulkWriter.Entry> implements AutoCloseab
     Slot slot = new Slot(entry);
     boolean isFull;
     boolean startsTimer;
+    long flushesBefore;
     synchronized (this) {
       slot.position = added++;
       openEntries++;
@@ -197,22 +204,25 @@ public final class BulkWriter<E extends BulkWriter.Entry> implements AutoCloseab
               || newBytes >= options.maxBytes / 2
               || openEntries >= options.maxEntries
               || openBytes >= options.maxBytes;
-      startsTimer = options.lingers && !isFull && !isLingering;
-      isLingering |= startsTimer;
+      startsTimer = options.lingers && newEntries == 1;
+      flushesBefore = flushes;
     }
     if (isFull) {
       flush();
     } else if (startsTimer) {
-      client.timer().schedule(this::onLingered, LINGER_NANOS);
+      client.timer().schedule(() -> onLingered(flushesBefore), LINGER_NANOS);
     }
     return !isFull;
   }
 
-  private void onLingered() {
+  private void onLingered(long flushesBefore) {
+    boolean isDue;
     synchronized (this) {
-      isLingering = false;
+      isDue = flushes == flushesBefore;
     }
-    flush();
+    if (isDue) {
+      flush();
+    }
   }
 
   /** Sends the gathered entries now. */
@@ -221,6 +231,7 @@ public final class BulkWriter<E extends BulkWriter.Entry> implements AutoCloseab
     synchronized (this) {
       slots = gathered;
       gathered = new ArrayList<>();
+      flushes++;
       newEntries = 0;
       newBytes = 0;
     }

@@ -262,6 +262,24 @@ class PutAllTest {
     assertThat(requests(node)).containsExactly("a=0", "[a1= a2=]", "a3=");
   }
 
+  /** The timer of entries that are sent by now must not cut the next batch short. */
+  @Test
+  void aQuickSourceCostsOneRequestForAThousandEntries() {
+    client.putAll(entries("a=0"));
+    node.requests.clear();
+    fixture.timer.hold = true;
+    AtomicInteger read = new AtomicInteger();
+    Stream<Map.Entry<byte[], byte[]>> quick =
+        Stream.generate(() -> {
+          if (read.incrementAndGet() == 2_500) {
+            fixture.timer.held.remove().run();
+          }
+          return Map.entry(bytes("a" + read), new byte[100]);
+        });
+    client.putAll(quick.limit(6_000)::iterator);
+    assertThat(node.requests).hasSize(6);
+  }
+
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
   void aRetryCarriesTheTimeThatIsLeftThen(int entries) throws InterruptedException {
