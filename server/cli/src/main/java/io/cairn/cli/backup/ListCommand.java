@@ -10,7 +10,7 @@ import io.cairn.backup.files.Run;
 import io.cairn.backup.files.Run.CutFile;
 import io.cairn.backup.files.StoredCut;
 import io.cairn.cli.rows.JsonLinesCodec;
-import io.cairn.cli.rows.Notation;
+import io.cairn.cli.rows.TupleKeys;
 import io.cairn.cli.shell.BaseCommand;
 import io.cairn.cli.shell.DurationConverter;
 import io.cairn.cli.shell.ExitCode;
@@ -141,7 +141,7 @@ final class ListCommand extends BaseCommand {
   }
 
   private static String text(Key key, String unbounded) {
-    String escaped = Notation.ESCAPED.text(key.toByteArray());
+    String escaped = TupleKeys.forPeople(key.toByteArray());
     return key.length() == 0 ? unbounded : "'" + Printable.line(escaped) + "'";
   }
 

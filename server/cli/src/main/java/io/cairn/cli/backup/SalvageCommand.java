@@ -3,7 +3,7 @@ package io.cairn.cli.backup;
 import io.cairn.backup.BackupDirectory;
 import io.cairn.backup.SalvagedBackup;
 import io.cairn.backup.stopped.Salvage;
-import io.cairn.cli.rows.Notation;
+import io.cairn.cli.rows.TupleKeys;
 import io.cairn.cli.shell.BaseCommand;
 import io.cairn.cli.shell.CliException;
 import io.cairn.cli.shell.ExitCode;
@@ -124,6 +124,6 @@ final class SalvageCommand extends BaseCommand {
   }
 
   private static String text(Key key) {
-    return "'" + Notation.ESCAPED.text(key.toByteArray()) + "'";
+    return "'" + TupleKeys.forPeople(key.toByteArray()) + "'";
   }
 }
