@@ -171,6 +171,10 @@ public record CommittedOperations(int shard, long epoch, long offset, List<byte[
       long first = logged.getFirst().offset;
       return LongStream.range(first, first + writes.size()).boxed().toList();
     }
+    return versionsByKey(writes, logged);
+  }
+
+  private static List<Long> versionsByKey(List<Write> writes, List<CommittedOperations> logged) {
     Map<Key, Long> ofKeys = new TreeMap<>();
     List<Map.Entry<byte[], Long>> ofRanges = new ArrayList<>();
     for (CommittedOperations part : logged) {
