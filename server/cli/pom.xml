@@ -17,11 +17,12 @@
   </properties>
 
   <dependencies>
+    <!-- First on the class path: its classes are too old for an AOT cache, so each command looks them up in the jars. -->
+    <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-client</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-node</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-rig</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-backup</artifactId></dependency>
-    <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId></dependency>
     <dependency><groupId>org.apache.commons</groupId><artifactId>commons-csv</artifactId></dependency>
     <dependency><groupId>commons-io</groupId><artifactId>commons-io</artifactId></dependency>

@@ -9,8 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Makes the {@link AotCache} of commands and nodes. The launcher runs this class in the background
- * if there is no fitting cache. The training gets the JVM options of this process.
+ * Makes two {@link AotCache}s: a small one for commands, and one for nodes. The launcher runs this
+ * class in the background if either does not fit. The trainings get the JVM options of this
+ * process.
  */
 public final class AotCacheBuilder {
 
@@ -20,7 +21,7 @@ public final class AotCacheBuilder {
   private AotCacheBuilder() {}
 
   /**
-   * @param args the cache's file, its id, and optionally "beside-node"
+   * @param args the beginning of the caches' file names, their id, and optionally "beside-node"
    */
   public static void main(String[] args) throws IOException {
     if (args.length > 2
@@ -28,10 +29,17 @@ public final class AotCacheBuilder {
         && system.getTotalMemorySize() < MIN_MEMORY_BYTES) {
       return;
     }
-    List<String> training =
-        new ArrayList<>(ManagementFactory.getRuntimeMXBean().getInputArguments());
-    training.addAll(
-        List.of("-cp", System.getProperty("java.class.path"), AotTraining.class.getName()));
-    new AotCache(Path.of(args[0]), args[1]).maybeMake(training);
+    List<String> options = ManagementFactory.getRuntimeMXBean().getInputArguments();
+    new AotCache(Path.of(args[0] + "-commands.aot"), args[1])
+        .maybeMake(training(options, CommandTraining.class, options));
+    new AotCache(Path.of(args[0] + "-node.aot"), args[1])
+        .maybeMake(training(options, NodeTraining.class, List.of()));
+  }
+
+  private static List<String> training(List<String> options, Class<?> main, List<String> args) {
+    List<String> words = new ArrayList<>(options);
+    words.addAll(List.of("-cp", System.getProperty("java.class.path"), main.getName()));
+    words.addAll(args);
+    return words;
   }
 }

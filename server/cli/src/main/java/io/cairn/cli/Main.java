@@ -1,5 +1,6 @@
 package io.cairn.cli;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.cairn.backup.BackupException;
 import io.cairn.cli.node.NodeLogging;
 import io.cairn.cli.shell.BaseCommand;
@@ -19,6 +20,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.NoSuchFileException;
+import java.util.logging.LogManager;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Help.Ansi;
@@ -34,17 +36,48 @@ public final class Main {
   private Main() {}
 
   public static void main(String[] args) {
-    if (args.length == 0 || !args[0].equals("start")) {
-      NodeLogging.off();
-    }
+    boolean isNode = args.length > 0 && args[0].equals("start");
+    Runnable awaitPrepared = isNode ? () -> {} : prepareCommand();
     String[] typed =
         WindowsProcesses.isWindows() ? WindowsConsole.arguments(Main.class, args) : args;
-    System.exit(run(Shell.ofProcess(), typed));
+    Shell shell = Shell.ofProcess();
+    CommandLine commandLine = commandLine(shell, firstWord(typed));
+    awaitPrepared.run();
+    System.exit(execute(shell, commandLine, typed));
+  }
+
+  /**
+   * Turns logging off, and sets up the libraries of a client. Most of that happens on another
+   * thread, while picocli reads the command's annotations, which takes as long.
+   *
+   * @return waits for that thread
+   */
+  static Runnable prepareCommand() {
+    // Picocli would search all jars for Groovy, and load the classes of JDBC.
+    System.setProperty("picocli.disable.closures", "true");
+    System.setProperty("picocli.converters.excludes", "java.sql.*");
+    NodeLogging.off();
+    Thread thread =
+        Thread.ofPlatform()
+            .name("cairn-prepare")
+            .daemon()
+            .start(() -> {
+              LogManager.getLogManager().reset(); // gRPC logs to java.util.logging
+              ClientCommand.loadLibraries();
+            });
+    return () -> Uninterruptibles.joinUninterruptibly(thread);
   }
 
   /** Runs one command line in this process and returns its exit code. */
   static int run(Shell shell, String... args) {
-    CommandLine commandLine = commandLine(shell, args.length == 0 ? "" : args[0]);
+    return execute(shell, commandLine(shell, firstWord(args)), args);
+  }
+
+  private static String firstWord(String[] args) {
+    return args.length == 0 ? "" : args[0];
+  }
+
+  private static int execute(Shell shell, CommandLine commandLine, String[] args) {
     // Buffers the output of help and version. Picocli itself would print a stack trace if it could
     // not write to stdout.
     StringWriter printed = new StringWriter();

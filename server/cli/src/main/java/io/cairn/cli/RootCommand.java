@@ -54,7 +54,8 @@ import picocli.CommandLine.Option;
       "  cairn COMMAND --help         learn more, with examples",
       "",
       "Exit codes: 0 success; 1 failure, or get/exists found no such key; 2 usage"
-          + " error; 3 node unhealthy.",
+          + " error; 3 node unhealthy;",
+      "4 increment outside its bounds.",
       "Data goes to stdout, messages to stderr. NO_COLOR is respected."
     })
 final class RootCommand extends CommandWithHelp {

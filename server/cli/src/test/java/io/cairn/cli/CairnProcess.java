@@ -88,14 +88,21 @@ final class CairnProcess implements AutoCloseable {
   /** Starts a node that writes the names of loaded classes to a file. */
   static CairnProcess startNodeTellingClasses(
       Path folder, Path dataDirectory, Path classes, String aotCache) throws IOException {
-    return startNode(
-        folder,
-        dataDirectory,
-        List.of(
-            "env",
-            "CAIRN_CDS=" + aotCache,
-            "CAIRN_JAVA_OPTS=-XX:TieredStopAtLevel=1 -Xlog:class+load:file=" + classes + ":none",
-            LAUNCHER.toString()));
+    return startNode(folder, dataDirectory, tellingClasses(classes, aotCache));
+  }
+
+  /** Runs a command with its AOT cache, and writes the names of loaded classes to a file. */
+  static Result runTellingClasses(Path folder, Path classes, String... args)
+      throws IOException, InterruptedException {
+    return run(folder, new byte[0], tellingClasses(classes, "use"), args);
+  }
+
+  private static List<String> tellingClasses(Path classes, String aotCache) {
+    return List.of(
+        "env",
+        "CAIRN_CDS=" + aotCache,
+        "CAIRN_JAVA_OPTS=-XX:TieredStopAtLevel=1 -Xlog:class+load:file=" + classes + ":none",
+        LAUNCHER.toString());
   }
 
   private static CairnProcess startNode(Path folder, Path dataDirectory, List<String> cairn)

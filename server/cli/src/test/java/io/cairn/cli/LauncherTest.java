@@ -29,16 +29,18 @@ class LauncherTest {
       #!/bin/sh
       while [ $# -gt 0 ]; do
         case $1 in
-          -XX:AOTCache=*) echo fast ;;
+          -XX:AOTCache=*) printf 'fast\\n%s\\n' "${1##*/}" ;;
           -XX:MaxRAM=* | -XX:ActiveProcessorCount=* | -XX:TrimNative* | -XX:-UseP*) echo "$1" ;;
           start) while [ -n "${UNTIL:-}" ] && [ ! -s "$UNTIL" ]; do :; done ;;
           io.cairn.cli.AotCacheBuilder)
-            mkdir "$2.training"
-            echo $$ >"$2.training/pid"
+            mkdir "$2-node.aot.training"
+            echo $$ >"$2-node.aot.training/pid"
             echo training >"${0%/bin/java}/begun"
-            rm -r "$2.training"
-            echo archive >"$2"
-            { echo "$3" && echo 8; } >"$2.id"
+            rm -r "$2-node.aot.training"
+            for cache in "$2-commands.aot" "$2-node.aot"; do
+              echo archive >"$cache"
+              { echo "$3" && echo 8; } >"$cache.id"
+            done
             exit
             ;;
         esac
@@ -109,7 +111,7 @@ class LauncherTest {
     assertThat(run("start", Map.of("CAIRN_CDS", "use"))).doesNotContain("fast");
     assertThat(aotCache).doesNotExist();
     assertThat(run("version", Map.of())).doesNotContain("fast");
-    Path pid = aotCache.resolve("java-25.aot.training/pid");
+    Path pid = aotCache.resolve("java-25-node.aot.training/pid");
     await().until(() -> Files.exists(pid) && Files.size(pid) > 0);
     assertThat(run("version", Map.of())).doesNotContain("fast");
 
@@ -129,7 +131,7 @@ class LauncherTest {
     assertThat(new ProcessBuilder("mkfifo", begun.toString()).start().waitFor()).isZero();
 
     run("version", Map.of());
-    Path pid = aotCache.resolve("java-25.aot.training/pid");
+    Path pid = aotCache.resolve("java-25-node.aot.training/pid");
     await().until(() -> Files.exists(pid) && Files.size(pid) > 0);
     String its = Files.readString(Path.of("/proc", Files.readString(pid).strip(), "autogroup"));
     Files.readString(begun);
@@ -149,11 +151,31 @@ class LauncherTest {
   }
 
   @Test
+  void commandsAndNodesHaveACacheEach() throws Exception {
+    run("version", WAIT);
+
+    assertThat(run("get", Map.of())).contains("java-25-commands.aot");
+    assertThat(run("start", Map.of())).contains("java-25-node.aot");
+  }
+
+  /** Without it, an image that a killed build has left half done would never get the other. */
+  @Test
+  void aCommandUsesItsCacheAndHasTheMissingOneMade() throws Exception {
+    run("version", WAIT);
+    Files.delete(aotCache.resolve("java-25-node.aot"));
+
+    assertThat(run("get", Map.of("CAIRN_CDS", "use"))).startsWith("fast\n");
+    assertThat(run("start", Map.of("CAIRN_CDS", "use"))).doesNotContain("fast");
+    assertThat(run("get", WAIT)).startsWith("fast\n");
+    assertThat(run("start", Map.of("CAIRN_CDS", "use"))).startsWith("fast\n");
+  }
+
+  @Test
   void aNodeThatKeepsRunningMakesTheAotCache() throws Exception {
     executable("quick/sleep", "#!/bin/sh\n");
     String path = folder.resolve("quick") + ":" + System.getenv("PATH");
 
-    run("start", Map.of("PATH", path, "UNTIL", aotCache.resolve("java-25.aot.id").toString()));
+    run("start", Map.of("PATH", path, "UNTIL", aotCache.resolve("java-25-node.aot.id").toString()));
 
     await().until(() -> run("start", Map.of("CAIRN_CDS", "use")).contains("fast"));
   }
@@ -163,8 +185,8 @@ class LauncherTest {
       strings = {
         "cairn/lib/cairn.jar",
         "cairn/lib/new.jar",
-        "cairn/lib/cds/java-25.aot",
-        "cairn/lib/cds/java-25.aot.id",
+        "cairn/lib/cds/java-25-commands.aot",
+        "cairn/lib/cds/java-25-commands.aot.id",
         "java/release"
       })
   void aotCacheThatNoLongerFitsIsReplaced(String changed) throws Exception {

@@ -127,11 +127,6 @@ public final class RestoreCommand extends BulkCommand {
   }
 
   @Override
-  protected boolean sendsMuch() {
-    return prepared == null;
-  }
-
-  @Override
   protected void checkArguments() {
     bytes.check();
     range.refuseEmpty();

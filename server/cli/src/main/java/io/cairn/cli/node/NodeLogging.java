@@ -28,11 +28,10 @@ public final class NodeLogging extends ContextAwareBase implements Configurator 
   private static final String PATTERN =
       "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} %-5level %logger{0}  %msg%n";
 
-  /** Turns logging off. Must be called before the first logger is created. */
+  /** Turns SLF4J off. Must be called before the first logger is created. */
   public static void off() {
     System.setProperty("slf4j.internal.verbosity", "ERROR");
     System.setProperty("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");
-    java.util.logging.LogManager.getLogManager().reset();
   }
 
   /** Routes java.util.logging to Logback. Must be called before the first logger is created. */

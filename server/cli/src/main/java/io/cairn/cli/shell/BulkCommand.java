@@ -2,15 +2,10 @@ package io.cairn.cli.shell;
 
 import java.time.Duration;
 
-/** A command that moves a lot of data, and therefore needs high throughput and long timeouts. */
+/** A command that moves a lot of data, and therefore needs long timeouts. */
 public abstract class BulkCommand extends ClientCommand {
   @Override
   protected Duration defaultTimeout() {
     return Duration.ofSeconds(60);
-  }
-
-  @Override
-  protected boolean sendsMuch() {
-    return true;
   }
 }

@@ -1,14 +1,17 @@
 package io.cairn.cli.shell;
 
-import com.google.common.net.HostAndPort;
 import io.cairn.api.Failure;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
 import io.cairn.client.CallListener;
+import io.cairn.client.internal.Endpoints;
+import io.cairn.client.internal.LibraryVersions;
+import io.cairn.client.internal.Network;
 import io.cairn.client.tls.Handshakes;
 import io.cairn.v1.ShardStatus;
-import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
+import java.security.SecureRandom;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -53,11 +56,32 @@ public abstract class ClientCommand extends BaseCommand {
 
   @Mixin TlsOptions tls;
 
+  /** Serves the channels of {@link #channelTo}; null until the first is opened. */
+  private @Nullable Network network; // guarded by this
+
+  /** Does the slow part of making a process's first client, without a connection to any node. */
+  public static void loadLibraries() {
+    try (Network unused = Network.withOwnThread()) {
+      Endpoints.Endpoint endpoint = Endpoints.parse(DEFAULT_ENDPOINTS).getFirst();
+      unused.open(endpoint, InsecureChannelCredentials.create()).shutdownNow();
+    }
+    LibraryVersions.probe();
+    var _ = new SecureRandom().nextLong();
+  }
+
   @Override
   public final Integer call() throws Exception {
     checkArguments();
     try (CairnClient client = connect(endpoints())) {
       return run(client);
+    } finally {
+      closeNetwork();
+    }
+  }
+
+  private synchronized void closeNetwork() {
+    if (network != null) {
+      network.close();
     }
   }
 
@@ -76,7 +100,7 @@ public abstract class ClientCommand extends BaseCommand {
   }
 
   /**
-   * Returns true if the command needs the highest network throughput. Other commands use a private
+   * Returns true if the command needs the highest rate of small calls. Other commands use a private
    * network thread that ends with the client, because a shared thread delays the JVM's exit by 0.3
    * s.
    */
@@ -134,14 +158,13 @@ public abstract class ClientCommand extends BaseCommand {
 
   /**
    * Returns a channel to one node, for a call that the client does not offer; see {@link
-   * #connectOnce}.
+   * #connectOnce}. Its callbacks run on the network thread, and must not block.
    */
-  protected final ManagedChannel channelTo(String address) {
-    HostAndPort node =
-        HostAndPort.fromString(address.isEmpty() ? endpoints().split(",", 2)[0].trim() : address);
-    return Grpc.newChannelBuilderForAddress(
-            node.getHost(), node.getPortOrDefault(7400), tls.credentials(shell().environment()))
-        .build();
+  protected final synchronized ManagedChannel channelTo(String address) {
+    network = network == null ? Network.withOwnThread() : network;
+    return network.open(
+        Endpoints.parse(address.isEmpty() ? endpoints() : address).getFirst(),
+        tls.credentials(shell().environment()));
   }
 
   /** Returns about how many keys the node has; 0 if the user may not ask for its status. */
