@@ -3,15 +3,21 @@ package io.cairn.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.cairn.client.ConsistencyLevel;
 import io.cairn.client.DistributedKVStore;
+import io.cairn.client.KeyRange;
+import io.cairn.client.ScanOptions;
+import io.cairn.client.Tuple;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.SequencedMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -27,8 +33,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Scans with a limit in transactions, and the manual's job queue, on several shards. */
+/**
+ * Pages of a range, inside and outside of transactions, and the manual's job queue, on several
+ * shards.
+ */
 class LimitedScanTest extends ClassNodeTest {
+
+  private static final ScanOptions QUEUE = ScanOptions.in(KeyRange.prefix("q/"));
 
   @BeforeAll
   void start(@TempDir Path directory) {
@@ -65,12 +76,110 @@ class LimitedScanTest extends ClassNodeTest {
     assertThat(store.get("result")).isEqualTo(store.scan("q/", limit).toString());
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "false, q/4, 1, q/4, 1",
+    "false, q/4, 1, q/40, 2",
+    "false, q/4, 1, q/6, 2",
+    "false, q/4, 1, q/60, 1",
+    "false, q/4, 0, q/9, 2",
+    "false, q/4, 0, q/1, 1",
+    "true, '', 1, q/9, 2",
+    "true, '', 1, q/8, 2",
+    "true, '', 1, q/79, 1",
+    "true, q/8, 2, q/8, 1",
+    "true, q/8, 2, q/7, 2",
+    "true, q/8, 2, q/39, 1",
+    "true, q/4, 2, q/1, 2",
+    "true, q/4, 2, q, 1",
+    "false, r, 1, q/9, 1",
+    "true, a, 1, q/1, 1"
+  })
+  void onlyAWriteToAKeyThatThePageHasPassedIsAConflict(
+      boolean reverse, String after, int limit, String written, int expectedRuns) {
+    ScanOptions page = (reverse ? QUEUE.reversed() : QUEUE).after(after).limit(limit);
+    AtomicInteger runs = new AtomicInteger();
+    store.transact(tx -> {
+      tx.put("result", tx.scan(page).toString());
+      if (runs.incrementAndGet() == 1) {
+        store.put(written, "other");
+      }
+      return true;
+    });
+    assertThat(runs).hasValue(expectedRuns);
+    assertThat(store.get("result")).isEqualTo(store.scan(page).toString());
+  }
+
+  @Test
+  void pagesOfTextFollowEachOtherInBothDirections() {
+    ScanOptions range = ScanOptions.in(KeyRange.between("q/2", "q/8")).limit(2);
+    assertThat(store.scan(range).keySet()).containsExactly("q/2", "q/4");
+    assertThat(store.scan(range.after("q/4")).keySet()).containsExactly("q/6");
+    assertThat(store.scan(range.reversed()).keySet()).containsExactly("q/6", "q/4");
+    assertThat(store.scan(range.reversed().after("q/4")).keySet()).containsExactly("q/2");
+    try (var entries = store.entryStream(ScanOptions.in(KeyRange.from("q/5")).reversed())) {
+      assertThat(entries).containsExactly(Map.entry("q/8", "1"), Map.entry("q/6", "1"));
+    }
+  }
+
+  @Test
+  void tuplesAreKeysOfTheTextApi() {
+    Tuple ann = Tuple.of("order", "ann");
+    Tuple other = Tuple.of("order", "ann\0", 1);
+    store.put(other, "other");
+    List.of(200, 9, -1).forEach(id -> store.put(ann.append(id), "" + id));
+    assertThat(store.increment(ann.append(10), 10)).isEqualTo(10);
+    store.delete(ann.append(-1));
+    ScanOptions newest = ScanOptions.in(ann.range()).reversed();
+    assertThat(store.scanTuples(newest).values()).containsExactly("200", "10", "9");
+    assertThat(store.scanTuples(newest.after(ann.append(200)).limit(1)))
+        .isEqualTo(Map.of(ann.append(10), "10"));
+    assertThat(store.scanTuples(ScanOptions.in(KeyRange.between(ann.append(10), ann.append(200)))))
+        .containsOnlyKeys(ann.append(10));
+
+    store.transact(tx -> {
+      tx.delete(ann.append(200));
+      tx.increment(ann.append(9), 1);
+      assertThat(tx.scanTuples(newest).values()).containsExactly("10", "10");
+      tx.clear(ann.range());
+      tx.put(ann, "own");
+      assertThat(tx.multiGetTuples(List.of(other, ann.append(9), ann)).values())
+          .containsExactly("other", "own");
+      assertThat(tx.exists(ann.append(10))).isFalse();
+      return tx.get(other);
+    });
+    assertThat(store.get(ann)).isEqualTo("own");
+    store.clear(ann.range());
+    assertThat(store.exists(ann)).isFalse();
+    assertThat(store.multiGetTuples(List.of(ann, other))).containsOnlyKeys(other);
+    assertThatThrownBy(() -> store.scanTuples(QUEUE)).hasMessageContaining("not a tuple");
+    assertThatThrownBy(() -> store.clear(Tuple.of().range())).hasMessageContaining("all keys");
+  }
+
+  @Test
+  void aMultiGetSeesTheOwnWritesAndChecksEachKeyThatItHasRead() {
+    List<String> keys = List.of("q/8", "q/1", "q/2", "q/4", "q/6", "q/8");
+    List<String> seen = new ArrayList<>();
+    store.transact(tx -> {
+      tx.put("q/2", "own");
+      tx.delete("q/4");
+      tx.increment("q/6", 2);
+      seen.add(tx.multiGet(keys).toString());
+      store.putIfAbsent("q/1", "new");
+      return tx.multiGet(List.of());
+    });
+    assertThat(seen).containsExactly("{q/8=1, q/2=own, q/6=3}", "{q/8=1, q/1=new, q/2=own, q/6=3}");
+  }
+
   @Test
   void aScanSeesTheOwnWritesAsTheCommitLeavesThem() {
     for (int seed = 0; seed < 60; seed++) {
       Random random = new Random(seed);
-      int limit = 1 + seed % 5;
-      Map<String, String> seen =
+      ScanOptions page =
+          (seed % 2 == 0 ? QUEUE : QUEUE.reversed())
+              .after(seed % 3 == 0 ? "" : "q/" + random.nextInt(10))
+              .limit(seed % 5);
+      SequencedMap<String, String> seen =
           store.transact(tx -> {
             for (int i = 0; i < 4; i++) {
               String key = "q/" + random.nextInt(10);
@@ -81,9 +190,9 @@ class LimitedScanTest extends ClassNodeTest {
                 default -> tx.increment(key, 2);
               }
             }
-            return tx.scan("q/", limit);
+            return tx.scan(page);
           });
-      assertThat(seen).as("seed " + seed).containsExactlyEntriesOf(store.scan("q/", limit));
+      assertThat(seen).as("seed " + seed).containsExactlyEntriesOf(store.scan(page));
     }
   }
 
@@ -93,6 +202,16 @@ class LimitedScanTest extends ClassNodeTest {
     store.put(longest, "1");
     Map<String, String> seen = store.transact(tx -> tx.scan("r", 1));
     assertThat(seen).containsOnlyKeys(longest);
+    ScanOptions rest = ScanOptions.all().after(longest);
+    assertThat(store.<Boolean>transact(tx -> tx.scan(rest).isEmpty())).isTrue();
+  }
+
+  @Test
+  void aScanInATransactionTakesNoOtherLevel() {
+    assertThatThrownBy(() -> store.transact(tx -> tx.scan(QUEUE.at(ConsistencyLevel.EVENTUAL))))
+        .hasMessageContaining("leave out EVENTUAL");
+    assertThatThrownBy(() -> store.transact(tx -> tx.scan(QUEUE.atOneMoment())))
+        .hasMessageContaining("leave out atOneMoment()");
   }
 
   @Test

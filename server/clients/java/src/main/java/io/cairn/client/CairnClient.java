@@ -243,12 +243,13 @@ public final class CairnClient implements AutoCloseable {
   private boolean extendInTransaction(byte[] key, Duration ttl) {
     WriteOption expiry = WriteOption.expireAfter(ttl);
     return transact(transaction -> {
-      byte[] value = transaction.get(key);
-      long leftMillis = transaction.ttlMillis(key);
-      if (value != null && leftMillis > 0 && Duration.ofMillis(leftMillis).compareTo(ttl) < 0) {
-        transaction.put(key, value, expiry);
+      VersionedValue found = transaction.getAtOnce(key);
+      if (found != null
+          && found.ttlMillis() > 0
+          && Duration.ofMillis(found.ttlMillis()).compareTo(ttl) < 0) {
+        transaction.put(key, found.value(), expiry);
       }
-      return value != null;
+      return found != null;
     });
   }
 
@@ -285,7 +286,9 @@ public final class CairnClient implements AutoCloseable {
    *
    * <p>If somebody else changes what the function has read, the function runs again, so it must
    * have no other effects. An exception that it throws ends the transaction without a write.
-   * Nothing is locked while it runs, so a program that hangs blocks nobody else.
+   * Nothing is locked in the store while it runs, so a program that hangs blocks no other program.
+   * Transactions of this client that read and write the same key take turns, so they rarely make
+   * each other run again.
    *
    * @throws CairnException with the reason TRANSACTION_CONFLICT if the transaction keeps
    *     conflicting with other writers until the client's deadline

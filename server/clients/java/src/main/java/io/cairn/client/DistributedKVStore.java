@@ -1,15 +1,17 @@
 package io.cairn.client;
 
 import com.google.common.cache.CacheBuilder;
+import com.google.common.collect.ObjectArrays;
 import com.google.protobuf.ByteString;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -20,7 +22,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A durable key-value store for text. Keys and values are strings, stored as UTF-8.
+ * A durable key-value store for text. Keys and values are strings, stored as UTF-8. A key can also
+ * be a {@link Tuple}, which sorts as its parts do.
  *
  * <p>{@link #DistributedKVStore()} and {@link #open} run a node in this program. {@link #connect}
  * uses nodes that run elsewhere. The guarantees are the same in both cases. A write that has
@@ -116,7 +119,19 @@ public final class DistributedKVStore implements AutoCloseable {
    * }</pre>
    */
   public void put(String key, String value, WriteOption... options) {
-    client.put(RowText.encode("key", key), RowText.encode("value", value), options);
+    client.put(
+        RowText.encode("key", key), RowText.encode("value", value), strongByDefault(options));
+  }
+
+  /** Like {@link #put(String, String, WriteOption...)}, for a tuple. */
+  public void put(Tuple key, String value, WriteOption... options) {
+    client.put(key.pack(), RowText.encode("value", value), strongByDefault(options));
+  }
+
+  private static WriteOption[] strongByDefault(WriteOption[] options) {
+    return Stream.of(options).anyMatch(ConsistencyLevel.class::isInstance)
+        ? options
+        : ObjectArrays.concat(options, ConsistencyLevel.STRONG);
   }
 
   /**
@@ -159,8 +174,21 @@ public final class DistributedKVStore implements AutoCloseable {
    * @throws InvalidRequestException if the value is not text
    */
   public @Nullable String get(String key, ConsistencyLevel level) {
-    VersionedValue value = client.get(RowText.encode("key", key), level);
-    return value == null ? null : RowText.decode("value", value.value());
+    return TextKeys.valueOrNull(bytesOrNull(client.get(RowText.encode("key", key), level)));
+  }
+
+  /** Like {@link #get(String)}, for a tuple. */
+  public @Nullable String get(Tuple key) {
+    return get(key, ConsistencyLevel.STRONG);
+  }
+
+  /** Like {@link #get(String, ConsistencyLevel)}, for a tuple. */
+  public @Nullable String get(Tuple key, ConsistencyLevel level) {
+    return TextKeys.valueOrNull(bytesOrNull(client.get(key.pack(), level)));
+  }
+
+  private static byte @Nullable [] bytesOrNull(@Nullable VersionedValue found) {
+    return found == null ? null : found.value();
   }
 
   /** Returns those of the keys that exist with their values, in the order given. */
@@ -175,17 +203,23 @@ public final class DistributedKVStore implements AutoCloseable {
    * @param keys at most 1,000 by default
    */
   public Map<String, String> multiGet(Collection<String> keys, ConsistencyLevel level) {
-    List<String> names = List.copyOf(keys);
-    List<@Nullable VersionedValue> values =
-        client.multiGet(names.stream().map(key -> RowText.encode("key", key)).toList(), level);
-    Map<String, String> found = new LinkedHashMap<>();
-    for (int i = 0; i < names.size(); i++) {
-      VersionedValue value = values.get(i);
-      if (value != null) {
-        found.put(names.get(i), RowText.decode("value", value.value()));
-      }
-    }
-    return found;
+    return TextKeys.TEXT.multiGet(keys, packed -> values(packed, level));
+  }
+
+  /** Like {@link #multiGet(Collection)}, for tuples. */
+  public SequencedMap<Tuple, String> multiGetTuples(Collection<Tuple> keys) {
+    return TextKeys.TUPLES.multiGet(keys, packed -> values(packed, ConsistencyLevel.STRONG));
+  }
+
+  private List<byte @Nullable []> values(List<byte[]> keys, ConsistencyLevel level) {
+    List<byte @Nullable []> values = new ArrayList<>();
+    client.multiGet(keys, level).forEach(found -> values.add(bytesOrNull(found)));
+    return values;
+  }
+
+  /** Returns true if a key exists. */
+  public boolean exists(Tuple key) {
+    return client.exists(key.pack(), ConsistencyLevel.STRONG);
   }
 
   /** Returns true if a key exists. */
@@ -206,6 +240,11 @@ public final class DistributedKVStore implements AutoCloseable {
   /** Deletes a key. Does nothing if the key does not exist. */
   public void delete(String key, ConsistencyLevel level) {
     client.delete(RowText.encode("key", key), level);
+  }
+
+  /** Deletes a key. Does nothing if the key does not exist. */
+  public void delete(Tuple key) {
+    client.delete(key.pack(), ConsistencyLevel.STRONG);
   }
 
   /** Sets a key to a value if the key does not exist. Returns false if it exists. */
@@ -307,6 +346,11 @@ public final class DistributedKVStore implements AutoCloseable {
     return client.increment(RowText.encode("key", key), delta, options);
   }
 
+  /** Like {@link #increment(String, long, WriteOption...)}, for a tuple. */
+  public long increment(Tuple key, long delta, WriteOption... options) {
+    return client.increment(key.pack(), delta, options);
+  }
+
   /**
    * Runs a function as a transaction: all its reads and writes take effect at one point in time, or
    * not at all.
@@ -385,7 +429,7 @@ public final class DistributedKVStore implements AutoCloseable {
 
   /** Returns the entries whose keys start with a prefix, in key order, as a map in memory. */
   public Map<String, String> scan(String prefix) {
-    return scan(prefix, Integer.MAX_VALUE);
+    return scan(ScanOptions.in(KeyRange.prefix(prefix)));
   }
 
   /**
@@ -395,20 +439,42 @@ public final class DistributedKVStore implements AutoCloseable {
    */
   public Map<String, String> scan(String prefix, int limit) {
     ScanOptions.requirePositive(limit);
-    ScanOptions first =
-        ScanOptions.in(KeyRange.prefix(RowText.encode("prefix", prefix)))
-            .at(ConsistencyLevel.STRONG)
-            .limit(limit);
-    Map<String, String> found = new LinkedHashMap<>();
-    try (Stream<Map.Entry<String, String>> entries = entryStream(first)) {
-      entries.forEachOrdered(entry -> found.put(entry.getKey(), entry.getValue()));
-    }
-    return found;
+    return scan(ScanOptions.in(KeyRange.prefix(prefix)).limit(limit));
+  }
+
+  /**
+   * Returns the entries that the options select, in the direction of the scan, as a map in memory.
+   * The last key of one page leads to the next:
+   *
+   * <pre>{@code
+   * ScanOptions users = ScanOptions.in(KeyRange.prefix("user/")).limit(100);
+   * SequencedMap<String, String> first = store.scan(users);
+   * SequencedMap<String, String> second = store.scan(users.after(first.lastEntry().getKey()));
+   * }</pre>
+   *
+   * @throws InvalidRequestException if a key or value is not text
+   */
+  public SequencedMap<String, String> scan(ScanOptions options) {
+    return TextKeys.TEXT.collect(rows(options));
+  }
+
+  /**
+   * Like {@link #scan(ScanOptions)}, for keys that are tuples.
+   *
+   * @throws IllegalArgumentException if a key is not a tuple
+   */
+  public SequencedMap<Tuple, String> scanTuples(ScanOptions options) {
+    return TextKeys.TUPLES.collect(rows(options));
   }
 
   /** Like {@link #scan}, for any number of entries. Close it, as a {@link #keyStream}. */
   public Stream<Map.Entry<String, String>> entryStream(String prefix, ConsistencyLevel level) {
-    return entryStream(ScanOptions.in(KeyRange.prefix(RowText.encode("prefix", prefix))).at(level));
+    return entryStream(ScanOptions.in(KeyRange.prefix(prefix)).at(level));
+  }
+
+  /** Like {@link #scan(ScanOptions)}, for any number of entries. Close the stream. */
+  public Stream<Map.Entry<String, String>> entryStream(ScanOptions options) {
+    return rows(options).map(TextKeys.TEXT::decode);
   }
 
   /**
@@ -416,16 +482,12 @@ public final class DistributedKVStore implements AutoCloseable {
    * they were at one point in time. Close the stream.
    */
   public Stream<Map.Entry<String, String>> entryStreamAtOneMoment(String prefix) {
-    return entryStream(
-        ScanOptions.in(KeyRange.prefix(RowText.encode("prefix", prefix))).atOneMoment());
+    return entryStream(ScanOptions.in(KeyRange.prefix(prefix)).atOneMoment());
   }
 
-  private Stream<Map.Entry<String, String>> entryStream(ScanOptions options) {
-    return client.scan(options).stream()
-        .map(entry ->
-            Map.entry(
-                RowText.decode("key", entry.key()),
-                RowText.decode("value", entry.value().value())));
+  private Stream<Map.Entry<byte[], byte[]>> rows(ScanOptions options) {
+    return client.scan(options.orStrong()).stream()
+        .map(entry -> Map.entry(entry.key(), entry.value().value()));
   }
 
   /** Counts the keys that start with a prefix. It reads them all, so many keys take long. */
@@ -444,6 +506,16 @@ public final class DistributedKVStore implements AutoCloseable {
    */
   public void clearPrefix(String prefix) {
     client.clear(KeyRange.prefix(notEmpty(prefix)), ConsistencyLevel.STRONG);
+  }
+
+  /**
+   * Deletes the keys of a range, such as that of a {@linkplain Tuple#range tuple}. Otherwise like
+   * {@link #clear(ConsistencyLevel)}.
+   *
+   * @throws IllegalArgumentException if an empty prefix or empty bounds would select every key
+   */
+  public void clear(KeyRange range) {
+    client.clear(range, ConsistencyLevel.STRONG);
   }
 
   private static byte[] notEmpty(String prefix) {

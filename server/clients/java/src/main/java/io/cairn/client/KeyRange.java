@@ -28,6 +28,16 @@ public final class KeyRange {
     return between(start, new byte[0]);
   }
 
+  /** All keys from this text, inclusive. */
+  public static KeyRange from(String start) {
+    return between(start, "");
+  }
+
+  /** All keys from this tuple, inclusive. */
+  public static KeyRange from(Tuple start) {
+    return from(start.pack());
+  }
+
   /**
    * All keys from {@code start} up to {@code end}.
    *
@@ -42,6 +52,20 @@ public final class KeyRange {
             .build());
   }
 
+  /** Like {@link #between(byte[], byte[])}, for keys of text. */
+  public static KeyRange between(String start, String end) {
+    return between(RowText.encode("start", start), RowText.encode("end", end));
+  }
+
+  /**
+   * All keys from the tuple {@code start} up to {@code end}. That includes the longer tuples that
+   * begin with {@code start}, and excludes those that begin with {@code end}. For all tuples that
+   * begin with the same parts, use {@link Tuple#range}.
+   */
+  public static KeyRange between(Tuple start, Tuple end) {
+    return between(start.pack(), end.pack());
+  }
+
   /**
    * All keys that start with these bytes; every key if the prefix is empty. A clear refuses an
    * empty prefix.
@@ -49,6 +73,11 @@ public final class KeyRange {
   public static KeyRange prefix(byte[] prefix) {
     return new KeyRange(
         io.cairn.v1.KeyRange.newBuilder().setPrefix(ByteString.copyFrom(prefix)).build());
+  }
+
+  /** Like {@link #prefix(byte[])}, for keys of text. */
+  public static KeyRange prefix(String prefix) {
+    return prefix(RowText.encode("prefix", prefix));
   }
 
   static KeyRange fromWire(io.cairn.v1.KeyRange range) {
@@ -61,16 +90,8 @@ public final class KeyRange {
         && (end.length == 0 || Arrays.compareUnsigned(key, end) < 0);
   }
 
-  /**
-   * Returns the part of this range up to and including {@code last}. The exclusive end is normally
-   * {@code last} plus a zero byte, but nodes refuse an end that is longer than {@code maxKeyBytes}.
-   */
-  KeyRange through(byte[] last, int maxKeyBytes) {
-    return between(
-        start(),
-        last.length < maxKeyBytes
-            ? Arrays.copyOf(last, last.length + 1)
-            : KeyRanges.endOfPrefix(last));
+  boolean overlaps(KeyRange other) {
+    return contains(other.start()) || other.contains(start());
   }
 
   boolean isReversed() {

@@ -218,9 +218,15 @@ final class PrefixMap<K, V> extends AbstractMap<K, V> implements ConcurrentMap<K
   @Override
   public @Nullable V putIfAbsent(K key, V value) {
     requireNonNull(value);
+    byte[] stored = stored(key);
     Function<Transaction, Outcome<V>> work =
-        work(stored(key), old -> old == null ? Outcome.write(value, null) : Outcome.leave(old));
-    return call(() -> client.transact(work)).result;
+        work(stored, old -> old == null ? Outcome.write(value, null) : Outcome.leave(old));
+    Function<Transaction, Outcome<V>> atOnce =
+        transaction -> {
+          transaction.getAtOnce(stored);
+          return work.apply(transaction);
+        };
+    return call(() -> client.transact(atOnce)).result;
   }
 
   @Override

@@ -1,5 +1,7 @@
 package io.cairn.client;
 
+import io.cairn.api.KeyRanges;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -7,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * narrow it:
  *
  * <pre>{@code
- * ScanOptions.in(KeyRange.prefix(users)).limit(100).reversed()
+ * ScanOptions.in(KeyRange.prefix("user/")).reversed().after(lastKey).limit(100)
  * }</pre>
  *
  * @param range the keys to scan
@@ -89,6 +91,62 @@ public record ScanOptions(
   /** The same scan, starting after a key, such as the last one that an earlier scan returned. */
   public ScanOptions after(byte[] lastKey) {
     return new ScanOptions(range, reverse, limit, level, lastKey, oneMoment);
+  }
+
+  /** Like {@link #after(byte[])}, for a key of text. The empty string starts at the beginning. */
+  public ScanOptions after(String lastKey) {
+    return after(RowText.encode("key", lastKey));
+  }
+
+  /** Like {@link #after(byte[])}, for a tuple. The empty tuple starts at the beginning. */
+  public ScanOptions after(Tuple lastKey) {
+    return after(lastKey.pack());
+  }
+
+  /** Returns the same scan, which is STRONG unless it names a level. */
+  ScanOptions orStrong() {
+    return level == null ? at(ConsistencyLevel.STRONG) : this;
+  }
+
+  /** True if a scan without a limit would return this key. */
+  boolean selects(byte[] key) {
+    int order = Arrays.compareUnsigned(key, after);
+    return range.contains(key) && (after.length == 0 || (reverse ? order < 0 : order > 0));
+  }
+
+  /**
+   * Returns the keys that the scan has passed; null if there can be none.
+   *
+   * @param lastKey the key at which the scan has stopped; null if it has reached its end
+   */
+  @Nullable KeyRange coveredOrNull(byte @Nullable [] lastKey, int maxKeyBytes) {
+    byte[] start = range.start();
+    byte[] end = range.end();
+    if (after.length > 0 && reverse) {
+      end = end.length == 0 || Arrays.compareUnsigned(after, end) < 0 ? after : end;
+    } else if (after.length > 0 && Arrays.compareUnsigned(after, start) >= 0) {
+      start = successor(after, maxKeyBytes);
+      if (start.length == 0) {
+        return null;
+      }
+    }
+    if (lastKey != null) {
+      start = reverse ? lastKey : start;
+      end = reverse ? end : successor(lastKey, maxKeyBytes);
+    }
+    return end.length == 0 || Arrays.compareUnsigned(start, end) < 0
+        ? KeyRange.between(start, end)
+        : null;
+  }
+
+  /**
+   * Returns the next possible key; empty if there is none. That is normally the key plus a zero
+   * byte, but nodes refuse a bound that is longer than {@code maxKeyBytes}.
+   */
+  private static byte[] successor(byte[] key, int maxKeyBytes) {
+    return key.length < maxKeyBytes
+        ? Arrays.copyOf(key, key.length + 1)
+        : KeyRanges.endOfPrefix(key);
   }
 
   /** Checks a limit for which 0 does not mean all. */

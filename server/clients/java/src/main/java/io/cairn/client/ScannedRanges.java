@@ -30,10 +30,6 @@ final class ScannedRanges {
     readAt = seen.within(scanned).with(readAt);
   }
 
-  boolean isEmpty() {
-    return keys.isEmpty();
-  }
-
   /** Adds the check that the scanned ranges are unchanged to the request. */
   void addTo(TxnRequest.Builder request) {
     keys.ranges().forEach(range -> request.addUnchanged(Positions.toWire(range)));

@@ -1,7 +1,8 @@
 package io.cairn.client;
 
-import java.util.LinkedHashMap;
+import java.util.Collection;
 import java.util.Map;
+import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,13 +26,37 @@ public final class TextTransaction {
    * @throws InvalidRequestException if the value is not text
    */
   public @Nullable String get(String key) {
-    byte[] value = transaction.get(RowText.encode("key", key));
-    return value == null ? null : RowText.decode("value", value);
+    return TextKeys.valueOrNull(transaction.get(RowText.encode("key", key)));
+  }
+
+  /** Like {@link #get(String)}, for a tuple. */
+  public @Nullable String get(Tuple key) {
+    return TextKeys.valueOrNull(transaction.get(key.pack()));
+  }
+
+  /**
+   * Returns those of the keys that exist with their values, in the order given. It takes one round
+   * trip.
+   *
+   * @param keys at most 1,000 by default
+   */
+  public SequencedMap<String, String> multiGet(Collection<String> keys) {
+    return TextKeys.TEXT.multiGet(keys, transaction::multiGet);
+  }
+
+  /** Like {@link #multiGet}, for tuples. */
+  public SequencedMap<Tuple, String> multiGetTuples(Collection<Tuple> keys) {
+    return TextKeys.TUPLES.multiGet(keys, transaction::multiGet);
   }
 
   /** Returns true if a key exists. */
   public boolean exists(String key) {
     return transaction.exists(RowText.encode("key", key));
+  }
+
+  /** Returns true if a key exists. */
+  public boolean exists(Tuple key) {
+    return transaction.exists(key.pack());
   }
 
   /**
@@ -40,7 +65,7 @@ public final class TextTransaction {
    * @throws InvalidRequestException if a key or value is not text
    */
   public Map<String, String> scan(String prefix) {
-    return scan(prefix, Integer.MAX_VALUE);
+    return scan(ScanOptions.in(KeyRange.prefix(prefix)));
   }
 
   /**
@@ -51,12 +76,26 @@ public final class TextTransaction {
    * @param limit at least 1
    */
   public Map<String, String> scan(String prefix, int limit) {
-    Map<String, String> entries = new LinkedHashMap<>();
-    transaction
-        .scan(KeyRange.prefix(RowText.encode("prefix", prefix)), limit)
-        .forEach((key, value) ->
-            entries.put(RowText.decode("key", key), RowText.decode("value", value)));
-    return entries;
+    ScanOptions.requirePositive(limit);
+    return scan(ScanOptions.in(KeyRange.prefix(prefix)).limit(limit));
+  }
+
+  /**
+   * Returns the entries that the options select, in the direction of the scan.
+   *
+   * @see Transaction#scan(ScanOptions)
+   */
+  public SequencedMap<String, String> scan(ScanOptions options) {
+    return TextKeys.TEXT.collect(transaction.scan(options).entrySet().stream());
+  }
+
+  /**
+   * Like {@link #scan(ScanOptions)}, for keys that are tuples.
+   *
+   * @throws IllegalArgumentException if a key is not a tuple
+   */
+  public SequencedMap<Tuple, String> scanTuples(ScanOptions options) {
+    return TextKeys.TUPLES.collect(transaction.scan(options).entrySet().stream());
   }
 
   /**
@@ -66,6 +105,16 @@ public final class TextTransaction {
    */
   public void put(String key, String value, WriteOption... options) {
     transaction.put(RowText.encode("key", key), RowText.encode("value", value), options);
+  }
+
+  /** Like {@link #put(String, String, WriteOption...)}, for a tuple. */
+  public void put(Tuple key, String value, WriteOption... options) {
+    transaction.put(key.pack(), RowText.encode("value", value), options);
+  }
+
+  /** Deletes a key. */
+  public void delete(Tuple key) {
+    transaction.delete(key.pack());
   }
 
   /** Deletes a key. */
@@ -81,10 +130,18 @@ public final class TextTransaction {
   public void clear(String prefix) {
     if (prefix.isEmpty()) {
       throw new IllegalArgumentException(
-          "the prefix is empty, which would mean every key: for that, clear KeyRange.all() in a"
-              + " transaction of CairnClient");
+          "the prefix is empty, which would mean every key: for that, clear KeyRange.all()");
     }
-    transaction.clear(KeyRange.prefix(RowText.encode("prefix", prefix)));
+    clear(KeyRange.prefix(prefix));
+  }
+
+  /**
+   * Deletes all keys of a range, such as that of a {@linkplain Tuple#range tuple}.
+   *
+   * @throws IllegalArgumentException if an empty prefix or empty bounds would select every key
+   */
+  public void clear(KeyRange range) {
+    transaction.clear(range);
   }
 
   /**
@@ -95,6 +152,11 @@ public final class TextTransaction {
    */
   public void increment(String key, long delta, WriteOption... options) {
     transaction.increment(RowText.encode("key", key), delta, options);
+  }
+
+  /** Like {@link #increment(String, long, WriteOption...)}, for a tuple. */
+  public void increment(Tuple key, long delta, WriteOption... options) {
+    transaction.increment(key.pack(), delta, options);
   }
 
   /**

@@ -6,9 +6,15 @@ import com.google.common.collect.Maps;
 import com.google.common.collect.ObjectArrays;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
+import io.cairn.client.ReadSet.Found;
+import io.cairn.client.ReadSet.Key;
+import io.cairn.client.ReadSet.Subject;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.SortedMap;
@@ -39,10 +45,7 @@ public final class Transaction {
 
   private record Add(long delta, WriteOption[] options) implements Pending {}
 
-  private final CairnClient client;
-
-  /** The current values of the keys that the function read in its previous run. */
-  private final NavigableMap<byte[], Found> known;
+  private final TransactionReads source;
 
   /**
    * Lets only one scan run at a time, because the commit checks each key for changes since the
@@ -51,45 +54,23 @@ public final class Transaction {
   private final Object scanTurn = new Object();
 
   // Guarded by this, which is never held during a call to a node
-  private final NavigableMap<byte[], Found> read = new TreeMap<>(Arrays::compareUnsigned);
+  private final ReadSet read = new ReadSet();
   private final NavigableMap<byte[], Pending> writes = new TreeMap<>(Arrays::compareUnsigned);
   private final List<KeyRange> cleared = new ArrayList<>();
   private final List<Lock> locks = new ArrayList<>();
-  private final ScannedRanges scanned = new ScannedRanges();
   private boolean ended;
   private boolean isUsedLate;
 
   /** The gets and scans in progress. None may be left when the function returns. */
   private int unfinishedReads;
 
-  /**
-   * @param value null if the key does not exist
-   */
-  record Found(@Nullable VersionedValue value) {}
-
-  Transaction(CairnClient client, NavigableMap<byte[], Found> known) {
-    this.client = client;
-    this.known = known;
+  Transaction(TransactionReads source) {
+    this.source = source;
   }
 
   /** Returns the value of a key, or null if the key does not exist. */
   public byte @Nullable [] get(byte[] key) {
-    return asRead(() -> currentOrNull(key));
-  }
-
-  private byte @Nullable [] currentOrNull(byte[] key) {
-    Pending own;
-    boolean isCleared;
-    synchronized (this) {
-      own = writes.get(key);
-      isCleared = isIn(cleared, key);
-    }
-    if (own instanceof Set set) {
-      return set.value == null ? null : set.value.clone();
-    }
-    VersionedValue found = isCleared ? null : read(key).value;
-    byte[] stored = found == null ? null : found.value().clone();
-    return own instanceof Add add ? sum(stored, add.delta) : stored;
+    return multiGet(List.of(key)).getFirst();
   }
 
   /** Returns true if a key exists. */
@@ -97,20 +78,61 @@ public final class Transaction {
     return get(key) != null;
   }
 
-  /** Concurrent reads of a key all return the result of the first one to finish. */
-  private Found read(byte[] key) {
-    synchronized (this) {
-      Found earlier = read.get(key);
-      if (earlier != null) {
-        return earlier;
-      }
+  /**
+   * Returns the values of several keys in the same order, with null for keys that do not exist. It
+   * takes one round trip.
+   *
+   * @param keys at most as many as the node's limits allow, 1,000 by default
+   */
+  public List<byte @Nullable []> multiGet(List<byte[]> keys) {
+    return asRead(() -> {
+      List<Key> unread = unread(keys);
+      return current(keys, source.fetch(unread));
+    });
+  }
+
+  private synchronized List<Key> unread(List<byte[]> keys) {
+    return keys.stream()
+        .filter(key -> dependsOnStore(key) && read.foundOrNull(key) == null)
+        .map(Key::new)
+        .distinct()
+        .toList();
+  }
+
+  /** Once this is false for a key, it stays false. */
+  private boolean dependsOnStore(byte[] key) {
+    return !(writes.get(key) instanceof Set) && !isIn(cleared, key);
+  }
+
+  private synchronized List<byte @Nullable []> current(List<byte[]> keys, Map<Key, Found> fetched) {
+    requireOpen();
+    fetched.forEach((key, found) -> read.add(key.bytes().toByteArray(), found));
+    List<byte @Nullable []> values = new ArrayList<>(keys.size());
+    keys.forEach(key -> values.add(currentOrNull(key)));
+    return Collections.unmodifiableList(values);
+  }
+
+  private byte @Nullable [] currentOrNull(byte[] key) {
+    Pending own = writes.get(key);
+    if (own instanceof Set set) {
+      return set.value == null ? null : set.value.clone();
     }
-    Found before = known.get(key);
-    Found found = before == null ? new Found(client.get(key, ConsistencyLevel.STRONG)) : before;
+    VersionedValue found =
+        dependsOnStore(key) ? Objects.requireNonNull(read.foundOrNull(key)).value() : null;
+    byte[] stored = found == null ? null : found.value().clone();
+    return own instanceof Add add ? sum(stored, add.delta) : stored;
+  }
+
+  /**
+   * Reads a key from the store, with its time to live, and without waiting for a turn. Must be the
+   * function's first use of the key.
+   */
+  @Nullable VersionedValue getAtOnce(byte[] key) {
+    Found found = source.fetchAtOnce(new Key(key));
     synchronized (this) {
-      requireOpen();
-      return Objects.requireNonNullElse(read.putIfAbsent(key.clone(), found), found);
+      read.add(key, found);
     }
+    return found.value();
   }
 
   /** Adds to a decimal value. Throws if the value is not a whole number or the sum overflows. */
@@ -142,37 +164,59 @@ public final class Transaction {
 
   /** Returns the entries of a range, in key order. They are held in memory. */
   public SortedMap<byte[], byte[]> scan(KeyRange range) {
-    return scan(range, Integer.MAX_VALUE);
+    return scan(ScanOptions.in(range));
   }
 
   /**
-   * Returns the first entries of a range, in key order. The transaction depends only on the keys up
-   * to the last one returned, so a write after that key is no conflict. With fewer entries than the
-   * limit, it depends on all keys of the range.
+   * Returns the first entries of a range, in key order. Like {@link #scan(ScanOptions)}.
    *
    * @param limit at least 1
    */
   public SortedMap<byte[], byte[]> scan(KeyRange range, int limit) {
     ScanOptions.requirePositive(limit);
+    return scan(ScanOptions.in(range).limit(limit));
+  }
+
+  /**
+   * Returns the entries that the options select, in the direction of the scan. They are held in
+   * memory.
+   *
+   * <p>The transaction depends only on the keys from the start of the scan up to the last one
+   * returned, so a write elsewhere is no conflict. With fewer entries than the limit, it depends on
+   * all keys up to the end of the range.
+   *
+   * @throws IllegalArgumentException if the options ask for a snapshot read, or for a level other
+   *     than STRONG
+   */
+  public SortedMap<byte[], byte[]> scan(ScanOptions options) {
+    if (options.oneMoment() || options.orStrong().level() != ConsistencyLevel.STRONG) {
+      throw new IllegalArgumentException(
+          "A scan in a transaction is STRONG, and of the same moment as its other reads: leave out "
+              + (options.oneMoment() ? "atOneMoment()" : options.level())
+              + ".");
+    }
     return asRead(() -> {
+      source.awaitIfBusy(new ReadSet.Scan(options));
       synchronized (scanTurn) {
-        return firstEntries(range, limit);
+        return firstEntries(options.orStrong());
       }
     });
   }
 
-  private SortedMap<byte[], byte[]> firstEntries(KeyRange range, int limit) {
+  private SortedMap<byte[], byte[]> firstEntries(ScanOptions options) {
     NavigableMap<byte[], Pending> own = new TreeMap<>(Arrays::compareUnsigned);
     List<KeyRange> hidden;
     synchronized (this) {
-      own.putAll(Maps.filterKeys(writes, range::contains));
+      own.putAll(Maps.filterKeys(writes, options::selects));
       hidden = List.copyOf(cleared);
     }
+    long limit = options.limit() == 0 ? Long.MAX_VALUE : options.limit();
     // Each own write may hide one stored entry, and a clear any number.
-    long fetched = hidden.isEmpty() ? (long) limit + own.size() : 0;
-    ScanOptions first = ScanOptions.in(range).at(ConsistencyLevel.STRONG).limit(fetched);
-    NavigableMap<byte[], byte[]> entries = new TreeMap<>(Arrays::compareUnsigned);
-    try (ResumingScan<?, ?, KeyValue> scan = client.openScan(first)) {
+    long fetched = hidden.isEmpty() && limit < Integer.MAX_VALUE ? limit + own.size() : 0;
+    Comparator<byte[]> ascending = Arrays::compareUnsigned;
+    NavigableMap<byte[], byte[]> entries =
+        new TreeMap<>(options.reverse() ? ascending.reversed() : ascending);
+    try (ResumingScan<?, ?, KeyValue> scan = source.client().openScan(options.limit(fetched))) {
       while (entries.size() < limit && scan.hasNext()) {
         KeyValue entry = scan.next();
         if (!isIn(hidden, entry.key()) && !(own.get(entry.key()) instanceof Set)) {
@@ -184,12 +228,14 @@ public final class Transaction {
         entries.pollLastEntry();
       }
       KeyRange seen =
-          entries.size() < limit
-              ? range
-              : range.through(entries.lastKey(), scan.map().limits().getMaxKeyBytes());
+          options.coveredOrNull(
+              entries.size() < limit ? null : entries.lastKey(),
+              scan.map().limits().getMaxKeyBytes());
       synchronized (this) {
         requireOpen();
-        scanned.add(seen, scan.read());
+        if (seen != null) {
+          read.add(new ReadSet.Scan(options), seen, scan.read());
+        }
       }
     }
     // Last, because a sum may throw, and that counts only if the scan was consistent.
@@ -264,10 +310,14 @@ public final class Transaction {
     writes.put(key.clone(), write);
   }
 
-  /** Deletes all keys of a range. */
+  /**
+   * Deletes all keys of a range.
+   *
+   * @throws IllegalArgumentException if an empty prefix or empty bounds would select every key
+   */
   public synchronized void clear(KeyRange range) {
     requireOpen();
-    writes.keySet().removeIf(range::contains);
+    writes.keySet().removeIf(range.forClear()::contains);
     cleared.add(range);
   }
 
@@ -311,12 +361,6 @@ public final class Transaction {
     }
   }
 
-  /** Returns the time that a key has left, as it was read; 0 if it is absent or never expires. */
-  long ttlMillis(byte[] key) {
-    VersionedValue found = read(key).value;
-    return found == null ? 0 : found.ttlMillis();
-  }
-
   // Committing; used by Transactions. Nothing changes the reads and writes after the end.
 
   synchronized void end() {
@@ -336,12 +380,12 @@ public final class Transaction {
   /** True if the function has read one key at most, and writes nothing. */
   boolean needsNoCheck(boolean withWrites) {
     boolean writesNothing = !withWrites || onlyReads();
-    return writesNothing && locks.isEmpty() && scanned.isEmpty() && read.size() <= 1;
+    return writesNothing && locks.isEmpty() && read.isSingleRead();
   }
 
   /** Returns the sentence that tells how a transaction like this one can avoid its conflicts. */
   String adviceOnConflicts() {
-    if (scanned.isEmpty()) {
+    if (!read.hasScans()) {
       return onlyReads()
           ? "To read keys at one moment without conflicts, get them in one txn()."
           : "Read fewer keys, or take a lock first.";
@@ -364,14 +408,7 @@ public final class Transaction {
   Txn request(boolean withWrites) {
     Txn txn = new Txn();
     locks.forEach(txn::guardedBy);
-    read.forEach((key, found) -> {
-      if (found.value == null) {
-        txn.ifAbsent(key);
-      } else {
-        txn.ifVersion(key, found.value.version());
-      }
-    });
-    txn.ifUnchanged(scanned);
+    read.addChecks(txn);
     if (withWrites) {
       cleared.forEach(txn::clear);
       writes.forEach((key, write) -> {
@@ -385,26 +422,39 @@ public final class Transaction {
     return txn;
   }
 
-  /** Returns the value and version that a commit gave its only key; null if they are unknown. */
-  @Nullable Found writtenOrNull(byte[] key, TxnResult result) {
-    long version =
-        result.versions().size() == 1 ? result.versions().get(0) : TxnResult.UNKNOWN_VERSION;
-    return writes.get(key) instanceof Set set && version != TxnResult.UNKNOWN_VERSION
-        ? new Found(set.value == null ? null : new VersionedValue(set.value, version, 0))
-        : null;
+  /** Returns the reads that the transaction's own writes change. */
+  List<Subject> changedReads() {
+    return read.changedBy(
+        key -> writes.containsKey(key) || isIn(cleared, key),
+        range ->
+            cleared.stream().anyMatch(range::overlaps)
+                || writes.keySet().stream().anyMatch(range::contains));
   }
 
-  /**
-   * Returns the current values that a failed commit reports, so the next run need not read them.
-   */
-  NavigableMap<byte[], Found> learned(TxnResult result) {
-    NavigableMap<byte[], Found> newest = new TreeMap<>(Arrays::compareUnsigned);
-    int index = locks.size();
-    if (!result.checked().isEmpty()) {
-      for (byte[] key : read.keySet()) {
-        newest.put(key, new Found(result.checked().get(index++)));
-      }
+  /** Returns the value and version that a commit gave a key; null if they are unknown. */
+  @Nullable Found writtenOrNull(Subject subject, TxnResult result) {
+    if (!(subject instanceof Key(var bytes)
+        && writes.get(bytes.toByteArray()) instanceof Set set)) {
+      return null;
     }
-    return newest;
+    int index = cleared.size() + writes.headMap(bytes.toByteArray()).size();
+    long version =
+        index < result.versions().size() ? result.versions().get(index) : TxnResult.UNKNOWN_VERSION;
+    return version == TxnResult.UNKNOWN_VERSION
+        ? null
+        : new Found(set.value == null ? null : new VersionedValue(set.value, version, 0), true);
+  }
+
+  /** Returns the read that has made a commit fail; null if that is not known. */
+  @Nullable Subject conflictOrNull(TxnResult result) {
+    return read.subjectOrNull(result.failedCheck() - 1 - locks.size());
+  }
+
+  /** Returns the current values that a failed commit reports. */
+  Map<Key, Found> learned(TxnResult result) {
+    List<@Nullable VersionedValue> checked = result.checked();
+    return checked.isEmpty()
+        ? Map.of()
+        : read.learned(checked.subList(locks.size(), checked.size()));
   }
 }

@@ -1,20 +1,23 @@
 package io.cairn.client;
 
 import io.cairn.api.Failure;
+import io.cairn.client.ReadSet.Found;
+import io.cairn.client.ReadSet.Key;
+import io.cairn.client.ReadSet.Subject;
 import io.cairn.client.internal.Backoff;
-import java.util.Arrays;
-import java.util.NavigableMap;
-import java.util.TreeMap;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Runs functions as transactions, with optimistic concurrency control. Reads go to the store while
  * the function runs. When it returns, one request checks the reads and applies the writes. Nothing
- * is locked meanwhile. If a check fails, the function runs again, until the client's deadline.
+ * is locked in the store meanwhile. If a check fails, the function runs again, until the client's
+ * deadline. Transactions of this client that would conflict with each other take {@link Turns}.
  */
 final class Transactions {
   /**
@@ -24,9 +27,11 @@ final class Transactions {
    */
   private static final int MAX_PAUSE_RUNS = 16;
 
+  private static final long LONGEST_TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
   private final ClientState state;
   private final CairnClient client;
-  private final KeyMutexes turns = new KeyMutexes();
+  private final Turns turns = new Turns(LONGEST_TURN_NANOS);
 
   Transactions(ClientState state, CairnClient client) {
     this.state = state;
@@ -36,35 +41,31 @@ final class Transactions {
   /** Runs a function that uses only this key, taking turns with the client's other threads. */
   <T extends @Nullable Object> T runOn(byte[] key, Function<Transaction, T> work) {
     state.callbacks().requireMayBlock();
-    try (KeyMutexes.Turn turn = turns.take(key, state.options().deadline())) {
-      NavigableMap<byte[], Transaction.Found> known = new TreeMap<>(Arrays::compareUnsigned);
-      Transaction.Found inherited = turn.inheritedOrNull();
-      if (inherited != null) {
-        known.put(key, inherited);
-      }
-      return run(
-          work,
-          known,
-          (transaction, result) -> turn.handOn(transaction.writtenOrNull(key, result)));
+    try (Turns.Place place = turns.enter()) {
+      place.take(new Key(key), false, state.options().deadline().toNanos());
+      return run(work, place);
     }
   }
 
   <T extends @Nullable Object> T run(Function<Transaction, T> work) {
-    return run(work, new TreeMap<>(Arrays::compareUnsigned), (transaction, result) -> {});
+    try (Turns.Place place = turns.enter()) {
+      return run(work, place);
+    }
   }
 
-  private <T extends @Nullable Object> T run(
-      Function<Transaction, T> work,
-      NavigableMap<byte[], Transaction.Found> known,
-      BiConsumer<Transaction, TxnResult> onCommit) {
+  private <T extends @Nullable Object> T run(Function<Transaction, T> work, Turns.Place place) {
     long beganNanos = state.timer().nanoTime();
+    LongSupplier leftNanos =
+        () -> state.options().deadline().toNanos() - (state.timer().nanoTime() - beganNanos);
+    Map<Key, Found> known = Map.of();
     for (int conflicts = 0; ; conflicts++) {
       long runNanos = state.timer().nanoTime();
-      Transaction transaction = new Transaction(client, known);
+      Transaction transaction =
+          new Transaction(new TransactionReads(client, place, known, leftNanos));
       boolean returned = false;
       Supplier<T> result;
       try {
-        T value = work.apply(transaction);
+        T value = place.run(() -> work.apply(transaction));
         requireDone(transaction, value);
         result = () -> value;
         returned = true;
@@ -79,11 +80,11 @@ final class Transactions {
       } finally {
         transaction.end();
       }
+      List<Subject> changed = returned ? transaction.changedReads() : List.of();
+      place.takeFree(changed);
       TxnResult ended = commitOrNull(transaction, returned);
       if (ended == null || ended.done()) {
-        if (ended != null && returned) {
-          onCommit.accept(transaction, ended);
-        }
+        place.finish(changed, key -> ended == null ? null : transaction.writtenOrNull(key, ended));
         return result.get();
       }
       if (ended.failedCheck() > 0 && ended.failedCheck() <= transaction.locks()) {
@@ -92,10 +93,19 @@ final class Transactions {
             "The lock that guards the transaction is lost, so nothing was written.");
       }
       // Retries alternate. One follows at once, and reuses the values that the failed commit has
-      // returned. The next pauses first, and reads again, because those values would be stale.
+      // returned. The next pauses first, and reads again, because those values would be stale. A
+      // wait for the turn replaces the pause.
       boolean pauses = conflicts % 2 == 1;
-      known = pauses ? new TreeMap<>(Arrays::compareUnsigned) : transaction.learned(ended);
-      pause(pauses ? pauseNanos(conflicts / 2, runNanos) : 0, conflicts, beganNanos, transaction);
+      long pauseNanos = pauses ? pauseNanos(conflicts / 2, runNanos) : 0;
+      requireTime(pauseNanos, conflicts, beganNanos, transaction);
+      Subject conflict = transaction.conflictOrNull(ended);
+      // A reader starts as a guest, but keeps its place in the line once it has lost twice.
+      boolean hasWaited =
+          conflict != null
+              && place.take(
+                  conflict, conflicts == 0 && !changed.contains(conflict), leftNanos.getAsLong());
+      known = pauses || hasWaited ? Map.of() : transaction.learned(ended);
+      pause(hasWaited ? 0 : pauseNanos);
     }
   }
 
@@ -126,8 +136,8 @@ final class Transactions {
     return Math.min(Backoff.delayNanos(round, 0, random), (long) (longestNanos * random));
   }
 
-  /** Pauses before the next run, or throws if the deadline would pass. */
-  private void pause(long pauseNanos, int conflicts, long beganNanos, Transaction last) {
+  /** Throws if the deadline would pass during the pause before the next run. */
+  private void requireTime(long pauseNanos, int conflicts, long beganNanos, Transaction last) {
     long spentNanos = state.timer().nanoTime() - beganNanos;
     long deadlineNanos = state.options().deadline().toNanos();
     if (spentNanos + pauseNanos >= deadlineNanos) {
@@ -140,6 +150,9 @@ final class Transactions {
               + " ms: nothing was written. "
               + last.adviceOnConflicts());
     }
+  }
+
+  private static void pause(long pauseNanos) {
     try {
       TimeUnit.NANOSECONDS.sleep(pauseNanos);
     } catch (InterruptedException interrupted) {
