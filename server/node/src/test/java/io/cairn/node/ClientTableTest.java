@@ -10,7 +10,9 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CallListener;
 import io.cairn.client.DistributedKVStore;
+import io.cairn.client.KeyRange;
 import io.cairn.client.PutAllException;
+import io.cairn.client.ScanOptions;
 import io.cairn.client.TextTransaction;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -71,6 +73,11 @@ class ClientTableTest extends NodeWithCallers {
     return rows("transactions");
   }
 
+  /** Without the row for a limit of 0, which is how Java says that there is no limit. */
+  static List<Map<String, Object>> scans() throws IOException {
+    return rows("scans").stream().filter(row -> !Objects.equals(row.get("limit"), 0)).toList();
+  }
+
   private static List<String> words(Map<String, Object> row, String column) {
     return Stream.of(String.valueOf(row.get(column)).split(" ", -1))
         .filter(word -> !word.isEmpty())
@@ -86,6 +93,48 @@ class ClientTableTest extends NodeWithCallers {
         .filter(entry -> !entry.getKey().startsWith("fill/"))
         .map(entry -> entry.getKey() + "=" + entry.getValue())
         .collect(joining(" "));
+  }
+
+  @ParameterizedTest
+  @MethodSource
+  void scans(Map<String, Object> row) {
+    store.putAll(Map.of("a", "1", "b1", "1", "b2", "1", "b3", "1", "n", "1", "z", "1"));
+    ScanOptions options = scanOf(row);
+    List<String> own = row.containsKey("own") ? words(row, "own") : List.of();
+    Map<String, String> found =
+        store.transact(tx -> {
+          own.forEach(write -> write(tx, write.split(":", -1)));
+          return tx.scan(options);
+        });
+    assertThat(found.keySet()).containsExactlyElementsOf(words(row, "found"));
+    assertThat(store.scan(options)).containsExactlyEntriesOf(found);
+    try (Stream<byte[]> keys = client.keys(options).stream()) {
+      assertThat(keys.map(key -> new String(key, UTF_8))).containsExactlyElementsOf(found.keySet());
+    }
+    assertThat(stored()).isEqualTo(row.getOrDefault("stored", "a=1 b1=1 b2=1 b3=1 n=1 z=1"));
+  }
+
+  private static ScanOptions scanOf(Map<String, Object> row) {
+    KeyRange range =
+        row.get("prefix") instanceof String prefix
+            ? KeyRange.prefix(prefix)
+            : KeyRange.between(String.valueOf(row.get("start")), String.valueOf(row.get("end")));
+    ScanOptions forward =
+        ScanOptions.in(range)
+            .after(String.valueOf(row.getOrDefault("after", "")))
+            .limit(row.get("limit") instanceof Integer limit ? limit : 0);
+    return row.containsKey("reverse") ? forward.reversed() : forward;
+  }
+
+  private static void write(TextTransaction tx, String[] verbAndKey) {
+    String key = verbAndKey[1];
+    switch (verbAndKey[0]) {
+      case "put" -> tx.put(key, "2");
+      case "delete" -> tx.delete(key);
+      case "increment" -> tx.increment(key, 1);
+      case "clear" -> tx.clear(key.isEmpty() ? KeyRange.all() : KeyRange.prefix(key));
+      default -> throw new IllegalArgumentException(verbAndKey[0]);
+    }
   }
 
   @ParameterizedTest

@@ -17,10 +17,13 @@ import com.google.common.collect.testing.features.CollectionFeature;
 import com.google.common.collect.testing.features.CollectionSize;
 import com.google.common.collect.testing.features.MapFeature;
 import com.google.protobuf.ByteString;
+import io.cairn.client.Bounds;
 import io.cairn.client.CairnClient;
 import io.cairn.client.Codec;
 import io.cairn.client.DistributedKVStore;
+import io.cairn.client.IncrementResult;
 import io.cairn.client.MicrometerListener;
+import io.cairn.client.Tuple;
 import io.cairn.client.Txn;
 import io.cairn.client.Watch;
 import io.cairn.client.WatchOptions;
@@ -185,6 +188,28 @@ class StoreShapesTest extends ClassNodeTest {
     assertThat(store.getAndPut("swap", "2")).isEqualTo("1");
     assertThat(store.getAndDelete("swap")).isEqualTo("2");
     assertThat(store.getAndDelete("swap")).isNull();
+  }
+
+  @Test
+  void anIncrementStaysWithinItsBounds() {
+    assertThat(store.tryIncrement("seats", -1, Bounds.atLeast(0)))
+        .isEqualTo(new IncrementResult(false, 0, 0));
+    assertThat(store.exists("seats")).isFalse();
+
+    Tuple calls = Tuple.of("calls", 7);
+    IncrementResult first = store.tryIncrement(calls, 2, Bounds.atMost(2), expireAfter(HOUR));
+    IncrementResult second =
+        client.async().tryIncrement(calls.pack(), 1, Bounds.between(0, 2)).join();
+    assertThat(List.of(first, second))
+        .allSatisfy(result -> assertThat(result.ttlMillis()).isBetween(1L, HOUR_MILLIS))
+        .allMatch(result -> result.value() == 2)
+        .map(IncrementResult::applied)
+        .containsExactly(true, false);
+    store.delete(calls);
+
+    assertThatThrownBy(() -> Bounds.between(2, 1)).hasMessageContaining("2 > 1");
+    assertThatThrownBy(() -> store.tryIncrement("seats", 1, Bounds.atMost(1), EVENTUAL))
+        .hasMessageContaining("always STRONG");
   }
 
   @Test

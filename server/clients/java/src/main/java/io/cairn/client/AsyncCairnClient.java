@@ -20,6 +20,7 @@ import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.ExistsRequest;
 import io.cairn.v1.GetRequest;
 import io.cairn.v1.IncrementRequest;
+import io.cairn.v1.IncrementResponse;
 import io.cairn.v1.PutRequest;
 import io.cairn.v1.ResponseHeader;
 import io.cairn.v1.SetExpiryRequest;
@@ -298,20 +299,34 @@ public final class AsyncCairnClient {
    * @param options a time to live applies only if the key does not exist yet
    */
   public CompletableFuture<Long> increment(byte[] key, long delta, WriteOption... options) {
-    long ttlMillis = WriteOptions.ofStrong(options).ttlMillis();
+    return increment(
+        Results.INCREMENT, key, IncrementRequest.newBuilder().setDelta(delta), options);
+  }
+
+  /**
+   * Adds to a number if the sum lies within the bounds, and otherwise writes nothing. The result
+   * also has the time that the key has left. Otherwise like {@link #increment}.
+   */
+  public CompletableFuture<IncrementResult> tryIncrement(
+      byte[] key, long delta, Bounds bounds, WriteOption... options) {
+    return increment(
+        Results.TRY_INCREMENT,
+        key,
+        IncrementRequest.newBuilder().setDelta(delta).setMin(bounds.min()).setMax(bounds.max()),
+        options);
+  }
+
+  private <R> CompletableFuture<R> increment(
+      Rpc<IncrementRequest, IncrementResponse, R> rpc,
+      byte[] key,
+      IncrementRequest.Builder sum,
+      WriteOption[] options) {
     byte[] own = key.clone();
-    ByteString keyBytes = UnsafeByteOperations.unsafeWrap(own);
-    return write(
-        Results.INCREMENT,
-        own,
-        0,
-        id ->
-            IncrementRequest.newBuilder()
-                .setKey(keyBytes)
-                .setDelta(delta)
-                .setWriteId(id)
-                .setTtlMillis(ttlMillis)
-                .build());
+    IncrementRequest request =
+        sum.setKey(UnsafeByteOperations.unsafeWrap(own))
+            .setTtlMillis(WriteOptions.ofStrong(options).ttlMillis())
+            .build();
+    return write(rpc, own, 0, id -> request.toBuilder().setWriteId(id).build());
   }
 
   /**

@@ -263,6 +263,16 @@ public final class CairnClient implements AutoCloseable {
   }
 
   /**
+   * Adds to a number if the sum lies within the bounds, and otherwise writes nothing.
+   *
+   * @see AsyncCairnClient#tryIncrement
+   */
+  public IncrementResult tryIncrement(
+      byte[] key, long delta, Bounds bounds, WriteOption... options) {
+    return await(awaited.tryIncrement(key, delta, bounds, options), true);
+  }
+
+  /**
    * Applies several writes atomically, and only if all checks hold. Always STRONG.
    *
    * @see Txn

@@ -352,6 +352,28 @@ public final class DistributedKVStore implements AutoCloseable {
   }
 
   /**
+   * Adds to a number if the sum lies within the bounds, and otherwise writes nothing. The result
+   * also has the time that the key has left, so a rate limiter is one call:
+   *
+   * <pre>{@code
+   * IncrementResult calls =
+   *     store.tryIncrement("calls/ann", 1, Bounds.atMost(100), expireAfter(ofMinutes(1)));
+   * }</pre>
+   *
+   * <p>Otherwise like {@link #increment(String, long, WriteOption...)}.
+   */
+  public IncrementResult tryIncrement(
+      String key, long delta, Bounds bounds, WriteOption... options) {
+    return client.tryIncrement(RowText.encode("key", key), delta, bounds, options);
+  }
+
+  /** Like {@link #tryIncrement(String, long, Bounds, WriteOption...)}, for a tuple. */
+  public IncrementResult tryIncrement(
+      Tuple key, long delta, Bounds bounds, WriteOption... options) {
+    return client.tryIncrement(key.pack(), delta, bounds, options);
+  }
+
+  /**
    * Runs a function as a transaction: all its reads and writes take effect at one point in time, or
    * not at all.
    *

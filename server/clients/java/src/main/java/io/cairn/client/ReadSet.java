@@ -1,6 +1,5 @@
 package io.cairn.client;
 
-import com.google.common.collect.Iterables;
 import com.google.protobuf.ByteString;
 import io.cairn.replication.core.position.Frontier;
 import java.util.ArrayList;
@@ -36,8 +35,8 @@ final class ReadSet {
   /** A read on which transactions can conflict, and therefore take {@link Turns}. */
   sealed interface Subject {}
 
-  record Key(ByteString bytes) implements Subject {
-    Key(byte[] key) {
+  record OneKey(ByteString bytes) implements Subject {
+    OneKey(byte[] key) {
       this(ByteString.copyFrom(key));
     }
   }
@@ -81,7 +80,7 @@ final class ReadSet {
   /** Returns the reads that the transaction's own writes change. */
   List<Subject> changedBy(Predicate<byte[]> writesKey, Predicate<KeyRange> writesInRange) {
     List<Subject> changed = new ArrayList<>();
-    keys.keySet().stream().filter(writesKey).map(Key::new).forEach(changed::add);
+    keys.keySet().stream().filter(writesKey).map(OneKey::new).forEach(changed::add);
     scans.keySet().stream()
         .filter(scan -> writesInRange.test(scans.get(scan)))
         .forEach(changed::add);
@@ -108,7 +107,7 @@ final class ReadSet {
    */
   @Nullable Subject subjectOrNull(int check) {
     if (check >= 0 && check < keys.size()) {
-      return new Key(Iterables.get(keys.keySet(), check));
+      return new OneKey(List.copyOf(keys.keySet()).get(check));
     }
     return check >= 0 && hasScans() ? scans.firstEntry().getKey() : null;
   }
@@ -118,9 +117,10 @@ final class ReadSet {
    *
    * @param checked the values of the checks that {@link #addChecks} has added
    */
-  Map<Key, Found> learned(List<@Nullable VersionedValue> checked) {
-    Map<Key, Found> newest = new LinkedHashMap<>();
-    keys.keySet().forEach(key -> newest.put(new Key(key), new Found(checked.get(newest.size()))));
+  Map<OneKey, Found> learned(List<@Nullable VersionedValue> checked) {
+    Map<OneKey, Found> newest = new LinkedHashMap<>();
+    keys.keySet()
+        .forEach(key -> newest.put(new OneKey(key), new Found(checked.get(newest.size()))));
     return newest;
   }
 }

@@ -43,6 +43,9 @@ final class Results {
           answer -> written(answer.getNotMet(), answer.getVersion(), answer.getFound()));
   static final Rpc<IncrementRequest, IncrementResponse, Long> INCREMENT =
       Rpc.INCREMENT.returning(IncrementResponse::getValue);
+  static final Rpc<IncrementRequest, IncrementResponse, IncrementResult> TRY_INCREMENT =
+      Rpc.INCREMENT.returning(answer ->
+          new IncrementResult(!answer.getNotMet(), answer.getValue(), answer.getTtlMillis()));
   static final Rpc<TxnRequest, TxnResponse, TxnResult> TXN = Rpc.TXN.returning(Results::fromWire);
   static final Rpc<TxnRequest, TxnResponse, TxnResult> TXN_READ =
       Rpc.TXN_READ.returning(Results::fromWire);

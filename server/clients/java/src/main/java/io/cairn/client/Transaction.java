@@ -7,7 +7,7 @@ import com.google.common.collect.ObjectArrays;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
 import io.cairn.client.ReadSet.Found;
-import io.cairn.client.ReadSet.Key;
+import io.cairn.client.ReadSet.OneKey;
 import io.cairn.client.ReadSet.Subject;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -86,15 +86,15 @@ public final class Transaction {
    */
   public List<byte @Nullable []> multiGet(List<byte[]> keys) {
     return asRead(() -> {
-      List<Key> unread = unread(keys);
+      List<OneKey> unread = unread(keys);
       return current(keys, source.fetch(unread));
     });
   }
 
-  private synchronized List<Key> unread(List<byte[]> keys) {
+  private synchronized List<OneKey> unread(List<byte[]> keys) {
     return keys.stream()
         .filter(key -> dependsOnStore(key) && read.foundOrNull(key) == null)
-        .map(Key::new)
+        .map(OneKey::new)
         .distinct()
         .toList();
   }
@@ -104,7 +104,8 @@ public final class Transaction {
     return !(writes.get(key) instanceof Set) && !isIn(cleared, key);
   }
 
-  private synchronized List<byte @Nullable []> current(List<byte[]> keys, Map<Key, Found> fetched) {
+  private synchronized List<byte @Nullable []> current(
+      List<byte[]> keys, Map<OneKey, Found> fetched) {
     requireOpen();
     fetched.forEach((key, found) -> read.add(key.bytes().toByteArray(), found));
     List<byte @Nullable []> values = new ArrayList<>(keys.size());
@@ -128,7 +129,7 @@ public final class Transaction {
    * function's first use of the key.
    */
   @Nullable VersionedValue getAtOnce(byte[] key) {
-    Found found = source.fetchAtOnce(new Key(key));
+    Found found = source.fetchAtOnce(new OneKey(key));
     synchronized (this) {
       read.add(key, found);
     }
@@ -433,7 +434,7 @@ public final class Transaction {
 
   /** Returns the value and version that a commit gave a key; null if they are unknown. */
   @Nullable Found writtenOrNull(Subject subject, TxnResult result) {
-    if (!(subject instanceof Key(var bytes)
+    if (!(subject instanceof OneKey(var bytes)
         && writes.get(bytes.toByteArray()) instanceof Set set)) {
       return null;
     }
@@ -451,7 +452,7 @@ public final class Transaction {
   }
 
   /** Returns the current values that a failed commit reports. */
-  Map<Key, Found> learned(TxnResult result) {
+  Map<OneKey, Found> learned(TxnResult result) {
     List<@Nullable VersionedValue> checked = result.checked();
     return checked.isEmpty()
         ? Map.of()

@@ -1,7 +1,7 @@
 package io.cairn.client;
 
 import io.cairn.client.ReadSet.Found;
-import io.cairn.client.ReadSet.Key;
+import io.cairn.client.ReadSet.OneKey;
 import io.cairn.client.ReadSet.Subject;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -19,12 +19,12 @@ import org.jspecify.annotations.Nullable;
  * @param patienceNanos the time until the transaction's deadline
  */
 record TransactionReads(
-    CairnClient client, Turns.Place place, Map<Key, Found> known, LongSupplier patienceNanos) {
+    CairnClient client, Turns.Place place, Map<OneKey, Found> known, LongSupplier patienceNanos) {
 
   /** Returns the state of each key. Waits for the turn if one of them is busy. */
-  Map<Key, Found> fetch(Collection<Key> keys) {
+  Map<OneKey, Found> fetch(Collection<OneKey> keys) {
     if (!keys.stream().anyMatch(this::awaitIfBusy)) {
-      Map<Key, Found> found = fetch(keys, known);
+      Map<OneKey, Found> found = fetch(keys, known);
       // In a burst, many reads are under way when the first transaction begins to commit.
       if (!keys.stream().anyMatch(this::awaitIfBusy)) {
         return found;
@@ -33,10 +33,10 @@ record TransactionReads(
     return fetch(keys, Map.of()); // what was read before the wait is stale
   }
 
-  private Map<Key, Found> fetch(Collection<Key> keys, Map<Key, Found> recent) {
-    Map<Key, Found> found = new HashMap<>();
-    List<Key> missing = new ArrayList<>();
-    for (Key key : keys) {
+  private Map<OneKey, Found> fetch(Collection<OneKey> keys, Map<OneKey, Found> recent) {
+    Map<OneKey, Found> found = new HashMap<>();
+    List<OneKey> missing = new ArrayList<>();
+    for (OneKey key : keys) {
       Found state = recent.containsKey(key) ? recent.get(key) : place.inheritedOrNull(key);
       if (state == null) {
         missing.add(key);
@@ -59,12 +59,12 @@ record TransactionReads(
   }
 
   /** Returns the state of a key as a node has reported it, without waiting for a turn. */
-  Found fetchAtOnce(Key key) {
+  Found fetchAtOnce(OneKey key) {
     Found recent = known.get(key);
     return recent == null ? stored(key) : recent;
   }
 
-  private Found stored(Key key) {
+  private Found stored(OneKey key) {
     return new Found(client.get(key.bytes().toByteArray(), ConsistencyLevel.STRONG));
   }
 

@@ -2,7 +2,7 @@ package io.cairn.client;
 
 import io.cairn.api.Failure;
 import io.cairn.client.ReadSet.Found;
-import io.cairn.client.ReadSet.Key;
+import io.cairn.client.ReadSet.OneKey;
 import io.cairn.client.ReadSet.Subject;
 import io.cairn.client.internal.Backoff;
 import java.util.List;
@@ -42,7 +42,7 @@ final class Transactions {
   <T extends @Nullable Object> T runOn(byte[] key, Function<Transaction, T> work) {
     state.callbacks().requireMayBlock();
     try (Turns.Place place = turns.enter()) {
-      place.take(new Key(key), false, state.options().deadline().toNanos());
+      place.take(new OneKey(key), false, state.options().deadline().toNanos());
       return run(work, place);
     }
   }
@@ -57,7 +57,7 @@ final class Transactions {
     long beganNanos = state.timer().nanoTime();
     LongSupplier leftNanos =
         () -> state.options().deadline().toNanos() - (state.timer().nanoTime() - beganNanos);
-    Map<Key, Found> known = Map.of();
+    Map<OneKey, Found> known = Map.of();
     for (int conflicts = 0; ; conflicts++) {
       long runNanos = state.timer().nanoTime();
       Transaction transaction =

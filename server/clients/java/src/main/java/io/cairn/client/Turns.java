@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A subject is <i>busy</i> while a transaction has its turn. A transaction takes the turn when
  * it is known to need it: before its first run if it has a single key, while it commits a change to
  * something that it has read, and after a conflict. A function that reads a busy subject joins the
- * line as a <i>guest</i>, because it is not yet known to write there. Once a transaction ends its
- * turn without a write, all guests leave the line, so that a key which many read and few write does
- * not become a bottleneck.
+ * line as a <i>guest</i>, because it is not yet known to write there. Once a turn ends without a
+ * write, or lasts too long, all guests leave the line, so that a key which many read and few write
+ * does not become a bottleneck.
  *
  * <p>Turns cannot deadlock. A transaction never waits while it has a turn, and one that is called
  * from another's function does not wait if anybody waits for its caller. A function may also wait
@@ -93,6 +93,11 @@ final class Turns {
       inherited = written;
       heldSinceNanos = System.nanoTime();
       remove(holder);
+    }
+
+    void passWithoutGuests() {
+      List.copyOf(guests).forEach(this::remove);
+      pass(null);
     }
 
     /** Ends a wait, and wakes whoever is first now, because the first times the holder's turn. */
@@ -193,7 +198,7 @@ final class Turns {
                   ? line.heldSinceNanos + longestTurnNanos - nowNanos
                   : Long.MAX_VALUE;
           if (turnLeftNanos <= 0) {
-            line.pass(null);
+            line.passWithoutGuests();
           } else if (endNanos - nowNanos <= 0) {
             line.remove(this);
           } else {
@@ -279,8 +284,7 @@ final class Turns {
           } else if (changed.contains(line.subject)) {
             line.pass(written.apply(line.subject));
           } else {
-            List.copyOf(line.guests).forEach(line::remove);
-            line.pass(null);
+            line.passWithoutGuests();
           }
         }
       } finally {

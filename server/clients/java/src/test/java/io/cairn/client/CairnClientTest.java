@@ -7,7 +7,9 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 
 import io.cairn.api.Failure;
+import io.cairn.v1.Consistency;
 import io.cairn.v1.GetRequest;
+import io.cairn.v1.PutRequest;
 import io.grpc.Context;
 import java.io.IOException;
 import java.time.Duration;
@@ -40,6 +42,28 @@ class CairnClientTest extends FakeClusterTest {
     assertThat(client.get(KEY, ConsistencyLevel.EVENTUAL)).isNull();
     assertThat(client.exists(KEY)).isFalse();
     assertThat(client.status().getShardsCount()).isEqualTo(1);
+  }
+
+  @Test
+  void aStoresPutIsStrongWhateverTheDefaultOfItsClient() throws IOException {
+    Duration minute = Duration.ofMinutes(1);
+    use(
+        new ClientFixture(
+            1,
+            new ClientOptions(
+                ConsistencyLevel.EVENTUAL, minute, minute, 1, 10, pipelining, Duration.ZERO)));
+    DistributedKVStore store = DistributedKVStore.over(client);
+    store.put("key", "value", WriteOption.expireAfter(minute));
+    store.put(Tuple.of("key"), "value");
+    store.put(Tuple.of("key"), "value", ConsistencyLevel.EVENTUAL);
+
+    assertThat(node.requests)
+        .filteredOn(PutRequest.class::isInstance)
+        .map(put -> ((PutRequest) put).getConsistency())
+        .containsExactly(
+            Consistency.CONSISTENCY_STRONG,
+            Consistency.CONSISTENCY_STRONG,
+            Consistency.CONSISTENCY_EVENTUAL);
   }
 
   @Test

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.cairn.api.Failure;
 import io.cairn.client.ReadSet.Found;
-import io.cairn.client.ReadSet.Key;
+import io.cairn.client.ReadSet.OneKey;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 class TurnsTest {
 
   private static final long HOUR = Duration.ofHours(1).toNanos();
-  private static final Key A = new Key(new byte[] {'a'});
-  private static final Key B = new Key(new byte[] {'b'});
+  private static final OneKey A = new OneKey(new byte[] {'a'});
+  private static final OneKey B = new OneKey(new byte[] {'b'});
 
   private final Turns turns = new Turns(HOUR);
 
@@ -38,7 +38,7 @@ class TurnsTest {
     return new Waiter(thread, task);
   }
 
-  private Turns.Place holding(Key key) {
+  private Turns.Place holding(OneKey key) {
     Turns.Place place = turns.enter();
     assertThat(place.take(key, false, HOUR)).isFalse();
     return place;
@@ -112,7 +112,16 @@ class TurnsTest {
     stuck.take(A, false, HOUR);
     assertThat(brief.enter().take(A, false, HOUR)).isTrue();
     stuck.close();
-    assertThat(brief.enter().awaitIfBusy(A, HOUR)).as("the next keeps its turn").isTrue();
+    assertThat(brief.enter().take(A, false, HOUR)).as("the next keeps its turn").isTrue();
+  }
+
+  /** Otherwise slow functions that only read the key would follow each other for ever. */
+  @Test
+  void aTurnThatLastsTooLongLetsTheGuestsGo() {
+    Turns brief = new Turns(1_000);
+    brief.enter().take(A, false, HOUR);
+    assertThat(brief.enter().awaitIfBusy(A, HOUR)).isTrue();
+    assertThat(brief.enter().awaitIfBusy(A, HOUR)).isFalse();
   }
 
   @Test
