@@ -87,6 +87,8 @@ export class Connection implements Link {
 
   /** Asks the node what a load balancer's health check asks. Throws if it does not answer. */
   async isServing(timeoutMillis: number): Promise<boolean> {
+    // A proxy that balances calls takes only a new stream away from a node that is cut off.
+    this.#pipeline?.end();
     try {
       const status = await this.#callAlone(HEALTH_CHECK, SERVEZ, timeoutMillis);
       this.wasServing = !NOT_SERVING.equals(status);

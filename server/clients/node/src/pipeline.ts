@@ -81,7 +81,7 @@ export class Pipeline {
 
   /** Returns false, and ends the stream, if the request needs a new one. */
   admits(data: Buffer): boolean {
-    if (this.#carriedBytes + data.length + OPERATION_BYTES > this.#link.streamBytes) this.#end();
+    if (this.#carriedBytes + data.length + OPERATION_BYTES > this.#link.streamBytes) this.end();
     return this.#isOpen;
   }
 
@@ -155,14 +155,14 @@ export class Pipeline {
       this.#lastIdAtTick = this.#lastId;
       this.#tickBy(next, now);
     } else {
-      this.#end();
+      this.end();
       // A node that hangs would never end its side.
       this.#timer = later(() => this.#call.cancel(), FAREWELL_MILLIS);
     }
   }
 
   /** The node still answers the requests that it has. */
-  #end(): void {
+  end(): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;
     this.#flush();

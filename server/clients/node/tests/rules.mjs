@@ -124,7 +124,8 @@ describe('the stream', () => {
     assert(node.messages - before < 100, `${node.messages - before} messages`);
     const separate = node.calls.filter(({ method }) => !/Pipeline|Describe|Check/.test(method));
     equal(separate, []);
-    assert(streams(node) <= 2, `${streams(node)} streams`); // one, unless an attempt times out
+    const renewals = node.requests('Check').length;
+    assert(streams(node) <= 1 + renewals, `${streams(node)} streams`);
   });
 
   test("stays within the node's limits for a stream and a message", async (t) => {
@@ -535,6 +536,19 @@ describe('connections', { concurrency: true }, () => {
     balancer.node = second;
     await store.put('a', '2');
     await until(() => balancer.sockets[0].closed);
+  });
+
+  test('eventual reads leave a stream that a proxy has pinned to a node that is cut off', async (t) => {
+    const [proxy, first] = [await Node.start(t, 'second'), await Node.start(t, 'first')];
+    proxy.Pipeline = (...all) => (delete proxy.Pipeline, first.Pipeline(...all));
+    first.Get = async () => (
+      await timers.setTimeout(20),
+      { value: { data: Buffer.from('stale') } }
+    );
+    const store = connect(t, proxy);
+    let reads = 0;
+    while ((await store.get('a', EVENTUAL)) === 'stale') assert(++reads < 500);
+    assert(reads > 0);
   });
 
   test('eventual reads leave a node that is cut off', async (t) => {
