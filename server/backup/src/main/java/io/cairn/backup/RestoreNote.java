@@ -4,6 +4,7 @@ import com.google.common.base.Ascii;
 import io.cairn.api.KeyRanges;
 import io.cairn.api.Positions;
 import io.cairn.client.CairnClient;
+import io.cairn.client.Tuple;
 import io.cairn.client.Txn;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.KeySelection.Range;
@@ -122,19 +123,40 @@ final class RestoreNote {
 
   /** Returns the command-line options with which an operator can repeat this restore. */
   private String options() {
-    Key start = request.keys().start();
-    Key end = request.keys().end();
-    boolean isPrefix =
-        request.isMoved()
-            ? request.oldPrefix().length() > 0
-            : end.equals(Key.of(KeyRanges.endOfPrefix(start.toByteArray())));
     String options =
         timeOption()
-            + (isPrefix ? option("prefix", start) : option("from", start) + option("to", end))
-            + option("into", request.newPrefix())
+            + keyOptions()
             + (request.keepExpired() ? " --keep-expired" : "")
             + (request.lowerVersions() ? " --lower-versions" : "");
-    return options.strip() + (options.contains("\\") ? " --escaped" : "");
+    return options.strip() + (options.contains("\\") || isTuplePrefix() ? " --escaped" : "");
+  }
+
+  private String keyOptions() {
+    Key start = request.keys().start();
+    Key end = request.keys().end();
+    if (isTuplePrefix()) {
+      return " --tuple" + tupleOption("prefix", start) + tupleOption("into", request.newPrefix());
+    }
+    boolean isPrefix = request.isMoved() ? request.oldPrefix().length() > 0 : endsAsPrefix();
+    return (isPrefix ? option("prefix", start) : option("from", start) + option("to", end))
+        + option("into", request.newPrefix());
+  }
+
+  /** A tuple matches whole parts, so its range ends before that of its bytes as a prefix. */
+  private boolean isTuplePrefix() {
+    return request.oldPrefix().length() > 0 && !endsAsPrefix();
+  }
+
+  private boolean endsAsPrefix() {
+    byte[] start = request.keys().start().toByteArray();
+    return request.keys().end().equals(Key.of(KeyRanges.endOfPrefix(start)));
+  }
+
+  private static String tupleOption(String name, Key key) {
+    Tuple tuple = Tuple.unpackOrNull(key.toByteArray());
+    return tuple == null
+        ? option(name, key)
+        : " --" + name + " '" + tuple.toString().replace("'", "\\u0027") + "'";
   }
 
   private String timeOption() {

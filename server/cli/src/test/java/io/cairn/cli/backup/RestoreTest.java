@@ -8,6 +8,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.primitives.Bytes;
 import io.cairn.backup.BackupClock;
 import io.cairn.backup.BackupDirectory;
 import io.cairn.backup.BackupListener;
@@ -26,6 +27,7 @@ import io.cairn.cli.shell.ExitCode;
 import io.cairn.client.CairnClient;
 import io.cairn.client.Change;
 import io.cairn.client.Changes;
+import io.cairn.client.Tuple;
 import io.cairn.client.WatchOptions;
 import io.cairn.node.CairnNode;
 import io.cairn.node.TestNodes;
@@ -363,6 +365,21 @@ class RestoreTest {
     assertThat(rows()).hasSize(446).contains("job/6=new", "job/5999=" + "x".repeat(3000));
     assertThat(said).anyMatch(sentence -> sentence.contains("--scratch"));
     assertThat(new DirectoryTarget(folder).list()).as("no hold is left").isEqualTo(files);
+  }
+
+  @Test
+  void anUnfinishedRestoreOfATupleIsNotShownAsOneOfItsBytes() throws Exception {
+    Tuple user = Tuple.of("it's");
+    cut(run, 1, 9, 9, StoredChange.entry(user.append(1).pack(), new byte[1], 1, 0));
+    Range keys = new Range(Key.of(user.pack()), Key.of(Bytes.concat(user.pack(), new byte[] {-1})));
+
+    interruptRequest(
+        new Restore.Request(null, keys, true, false, true)
+            .into(keys.start(), Key.of(Tuple.of("old").pack())));
+
+    assertThat(shell.run("status").out())
+        .contains("--tuple --prefix '(\"it\\u0027s\")' --into '(\"old\")'");
+    assertThat(shell.run("backup", "dismiss", "restore").exitCode()).isZero();
   }
 
   @Test
