@@ -28,7 +28,14 @@ final class BlockInput extends InputStream {
   private final ByteBuffer blocks;
   private final DataInputStream fields = new DataInputStream(this);
   private final byte[] decompressed = new byte[BLOCK_BYTES];
-  private ByteBuffer block = ByteBuffer.allocate(0);
+  private final LZ4SafeDecompressor lz4 = LZ4Factory.safeInstance().safeDecompressor();
+
+  // The current block's content lies in this array, from first to limit. A plain array, because a
+  // restore reads much of a backup before the JIT compiler has made a ByteBuffer fast.
+  private byte[] content = decompressed;
+  private int first;
+  private int next;
+  private int limit;
   private int blockStart;
 
   BlockInput(byte[] bytes, int firstBlock) {
@@ -41,12 +48,12 @@ final class BlockInput extends InputStream {
 
   /** Returns the position of the block that has the next byte. */
   int blockStart() {
-    return block.hasRemaining() ? blockStart : blockEnd();
+    return next < limit ? blockStart : blockEnd();
   }
 
   /** Returns the position of the next byte in its decompressed block. */
   int positionInBlock() {
-    return block.hasRemaining() ? block.position() : 0;
+    return next < limit ? next - first : 0;
   }
 
   /** Returns the end of the block that had the last byte. */
@@ -56,21 +63,26 @@ final class BlockInput extends InputStream {
 
   @Override
   public int read() throws IOException {
-    return block().get() & 0xff;
+    fill();
+    return content[next++] & 0xff;
   }
 
   @Override
   public int read(byte[] into, int position, int length) throws IOException {
-    int count = length == 0 ? 0 : Math.min(length, block().remaining());
-    block.get(into, position, count);
+    if (length == 0) {
+      return 0;
+    }
+    fill();
+    int count = Math.min(length, limit - next);
+    System.arraycopy(content, next, into, position, count);
+    next += count;
     return count;
   }
 
-  private ByteBuffer block() throws IOException {
-    while (!block.hasRemaining()) {
+  private void fill() throws IOException {
+    while (next == limit) {
       nextBlock();
     }
-    return block;
   }
 
   private void nextBlock() throws IOException {
@@ -83,16 +95,20 @@ final class BlockInput extends InputStream {
     int start = blocks.position();
     blocks.position(start + length);
     if (header != length) {
-      block = blocks.slice(start, length);
+      setContent(blocks.array(), start, length);
       return;
     }
     try {
-      LZ4SafeDecompressor lz4 = LZ4Factory.safeInstance().safeDecompressor();
-      block =
-          ByteBuffer.wrap(
-              decompressed, 0, lz4.decompress(blocks.array(), start, length, decompressed, 0));
+      setContent(decompressed, 0, lz4.decompress(blocks.array(), start, length, decompressed, 0));
     } catch (LZ4Exception malformed) {
       throw new IOException("A part cannot be decompressed", malformed);
     }
+  }
+
+  private void setContent(byte[] array, int position, int length) {
+    content = array;
+    first = position;
+    next = position;
+    limit = position + length;
   }
 }

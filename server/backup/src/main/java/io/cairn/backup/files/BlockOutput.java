@@ -17,8 +17,11 @@ final class BlockOutput {
 
   private static final int MAX_SKIPPED_BLOCKS = 15;
 
-  /** The library's pure Java code, which needs no file in the temporary folder. */
-  private final LZ4Compressor lz4 = LZ4Factory.safeInstance().fastCompressor();
+  /**
+   * Native code, unless it cannot be unpacked into the temporary folder. Reading stays with the
+   * library's Java code, because a file may come from anywhere.
+   */
+  private final LZ4Compressor lz4 = LZ4Factory.fastestInstance().fastCompressor();
 
   private final ByteBuffer block = ByteBuffer.allocate(BlockInput.BLOCK_BYTES);
   private final byte[] compressed = new byte[lz4.maxCompressedLength(BlockInput.BLOCK_BYTES)];

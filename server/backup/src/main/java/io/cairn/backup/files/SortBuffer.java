@@ -6,11 +6,13 @@ import io.cairn.replication.core.record.KeySelection;
 import io.cairn.replication.core.record.KeySelection.Range;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Buffers changes, and writes them sorted by key. The changes of a shard are therefore adjacent,
@@ -30,6 +32,9 @@ final class SortBuffer {
   private ByteBuffer bytes = ByteBuffer.allocate(64 << 10);
   private int changes;
 
+  /** The last key while the changes need no sort, as in the full copy of one shard; else null. */
+  private byte @Nullable [] lastKeyInOrder = {};
+
   void add(StoredChange change) {
     int needed = bytes.position() + change.encodedBytes();
     if (needed > bytes.capacity()) {
@@ -38,6 +43,11 @@ final class SortBuffer {
     }
     change.write(bytes);
     changes++;
+    boolean isInOrder =
+        lastKeyInOrder != null
+            && change.kind() != Kind.RANGE_DELETE
+            && Arrays.compareUnsigned(lastKeyInOrder, change.key()) <= 0;
+    lastKeyInOrder = isInOrder ? change.key() : null;
     if (change.kind() == Kind.RANGE_DELETE) {
       deleted.add(new Range(Key.of(change.key()), Key.of(change.value())));
     }
@@ -49,9 +59,14 @@ final class SortBuffer {
 
   /** Appends the changes to a frame, and forgets them. */
   void drainTo(BlockOutput frame) {
-    for (Entry entry : sorted()) {
-      frame.write(bytes.array(), entry.position, entry.length);
+    if (lastKeyInOrder != null) {
+      frame.write(bytes.array(), 0, bytes.position());
+    } else {
+      for (Entry entry : sorted()) {
+        frame.write(bytes.array(), entry.position, entry.length);
+      }
     }
+    lastKeyInOrder = new byte[0];
     bytes.clear();
     deleted.clear();
     changes = 0;
