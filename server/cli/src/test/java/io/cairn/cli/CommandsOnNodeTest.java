@@ -51,6 +51,24 @@ class CommandsOnNodeTest {
   }
 
   @Test
+  void anIncrementStaysWithinItsBounds() {
+    assertThat(run("increment", "calls", "--ttl=2h", "--max=2").ok()).isEqualTo("1\n");
+    assertThat(run("increment", "calls", "--max=2", "-o", "json").ok())
+        .startsWith("{\"applied\":true,\"value\":2,\"ttl_millis\":");
+
+    Result above = run("increment", "calls", "--max=2");
+    Result below = run("increment", "stock", "--min", "-2", "-o", "json", "--", "-3");
+
+    assertThat(List.of(above.exitCode(), below.exitCode())).containsOnly(ExitCode.OUT_OF_BOUNDS);
+    assertThat(above.out()).isEmpty();
+    assertThat(above.err()).containsPattern("The counter is 2, and expires in [12]h");
+    assertThat(below.out()).isEqualTo("{\"applied\":false,\"value\":0}\n");
+    assertThat(run("increment", "stock", "--min=2", "--max=1").exitCode())
+        .isEqualTo(ExitCode.USAGE);
+    assertThat(run("scan").ok()).isEqualTo("calls\t2\n");
+  }
+
+  @Test
   void scanKeysAndExportMakeSnapshotReads() {
     run("put", "greeting", "hi");
     for (String command : List.of("scan", "keys", "export")) {

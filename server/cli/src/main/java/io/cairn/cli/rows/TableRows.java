@@ -200,7 +200,7 @@ final class TableRows implements RowReader {
         end--;
       }
       boolean blank =
-          TableStart.isTitle(row) && (end == 1 ? row.get(0).isBlank() : row.get(0).isEmpty());
+          (end == 1 ? row.get(0).isBlank() : row.get(0).isEmpty()) && TableStart.isTitle(row);
       if (!blank && !(hasSepLine && number() == 1)) {
         return row.subList(0, end);
       }
@@ -224,7 +224,9 @@ final class TableRows implements RowReader {
   /** True for the lines above the rows of an appended file. */
   private boolean isPreamble(List<String> row) throws WrongFileException {
     boolean isHeader =
-        row.size() == header.size() && row.stream().map(TableStart::title).toList().equals(header);
+        row.size() == header.size()
+            && TableStart.title(row.getFirst()).equals(header.getFirst())
+            && row.stream().map(TableStart::title).toList().equals(header);
     if (!isAtJoin) {
       if (isHeader && options.keyField() == null) {
         notes.accept("Line " + number() + " repeats the header, but is taken as a row.");

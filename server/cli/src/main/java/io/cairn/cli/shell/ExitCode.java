@@ -15,5 +15,8 @@ public final class ExitCode {
   /** The node does not answer, or it reports a problem. */
   public static final int UNHEALTHY = 3;
 
+  /** The sum of an increment would be outside its bounds; nothing was written. */
+  public static final int OUT_OF_BOUNDS = 4;
+
   private ExitCode() {}
 }
