@@ -541,14 +541,12 @@ describe('connections', { concurrency: true }, () => {
   test('eventual reads leave a stream that a proxy has pinned to a node that is cut off', async (t) => {
     const [proxy, first] = [await Node.start(t, 'second'), await Node.start(t, 'first')];
     proxy.Pipeline = (...all) => (delete proxy.Pipeline, first.Pipeline(...all));
-    first.Get = async () => (
-      await timers.setTimeout(20),
-      { value: { data: Buffer.from('stale') } }
-    );
     const store = connect(t, proxy);
-    let reads = 0;
-    while ((await store.get('a', EVENTUAL)) === 'stale') assert(++reads < 500);
-    assert(reads > 0);
+    equal(await store.get('a', EVENTUAL), 'first');
+    await until(async () => {
+      assert(proxy.requests('Check').length < 3);
+      return (await store.get('a', EVENTUAL)) === 'second';
+    });
   });
 
   test('eventual reads leave a node that is cut off', async (t) => {
