@@ -119,7 +119,7 @@ public final class Watch implements AutoCloseable {
 
   private void onNews() {
     if (pendingWakeUps.getAndIncrement() == 0) {
-      client.callbacks().execute(this::run);
+      client.callbacks().executeListener(this::run);
     }
   }
 

@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the user's code. Listeners get threads of their own, and may block. The callbacks of a
- * call's future run on the thread that brings the answer, because a hand-over would cut the
+ * Runs the user's code. Listeners run on the client's own threads, and may block. The callbacks of
+ * a call's future run on the thread that brings the answer, because a hand-over would cut the
  * throughput to a fifth. The client needs that thread, so it never waits there. Thread-safe.
  *
  * <p>The listeners' threads are not virtual. A program whose own virtual threads kept all carriers
@@ -31,14 +31,23 @@ public final class Callbacks implements Executor, AutoCloseable {
           threads,
           (task, closed) -> threads.newThread(task).start());
 
+  private final ListenerPool listeners = new ListenerPool(pool);
+
   /** Not null while this thread runs the callbacks of a call. */
   @SuppressWarnings("ThreadLocalUsage") // the threads of another client are free to wait
   private final ThreadLocal<@Nullable Boolean> completing = new ThreadLocal<>();
 
-  /** Runs a task that may block. Works after {@link #close} too. */
+  /** Runs a task at once, on a thread of its own. Works after {@link #close} too. */
   @Override
   public void execute(Runnable task) {
     pool.execute(task);
+  }
+
+  /**
+   * Like {@link #execute}, for one of many tasks that are usually short. See {@link ListenerPool}.
+   */
+  public void executeListener(Runnable task) {
+    listeners.execute(task);
   }
 
   /** Completes the future of a call with its failure, or with its result if there is none. */
