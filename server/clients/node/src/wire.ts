@@ -41,6 +41,7 @@ export interface ExistsRequest {
 export interface ExistsResponse {
   header: ResponseHeader | null;
   exists: boolean;
+  lockWaiters: number;
 }
 export interface PageRequest {
   range: KeyRange | null;
@@ -124,12 +125,14 @@ export interface PutRequest {
   returnFound: boolean;
   keepExpiry: boolean;
   awaitDeleteMillis: number;
+  lockWait: LockWait | null;
 }
 export interface PutResponse {
   header: ResponseHeader | null;
   version: Long;
   notMet: boolean;
   found: Value | null;
+  ticket: Long;
 }
 export interface DeleteRequest {
   key: Buffer;
@@ -276,6 +279,10 @@ export interface Condition {
   present: boolean;
   value: Buffer;
 }
+export interface LockWait {
+  millis: number;
+  ticket: Long;
+}
 export interface TxnCheck {
   key: Buffer;
   condition: Condition | null;
@@ -401,6 +408,7 @@ export const schema = {
   ExistsResponse: { options, fields: {
     header: {"id": 1, "type": "ResponseHeader"},
     exists: {"id": 2, "type": "bool"},
+    lockWaiters: {"id": 3, "type": "uint32"},
   } },
   PageRequest: { options, fields: {
     range: {"id": 1, "type": "KeyRange"},
@@ -484,12 +492,14 @@ export const schema = {
     returnFound: {"id": 7, "type": "bool"},
     keepExpiry: {"id": 8, "type": "bool"},
     awaitDeleteMillis: {"id": 9, "type": "uint32"},
+    lockWait: {"id": 10, "type": "LockWait"},
   } },
   PutResponse: { options, fields: {
     header: {"id": 1, "type": "ResponseHeader"},
     version: {"id": 2, "type": "uint64"},
     notMet: {"id": 3, "type": "bool"},
     found: {"id": 4, "type": "Value"},
+    ticket: {"id": 5, "type": "fixed64"},
   } },
   DeleteRequest: { options, fields: {
     key: {"id": 1, "type": "bytes", "options": {"default": ""}},
@@ -635,6 +645,10 @@ export const schema = {
     absent: {"id": 2, "type": "bool"},
     present: {"id": 3, "type": "bool"},
     value: {"id": 4, "type": "bytes", "options": {"default": ""}},
+  } },
+  LockWait: { options, fields: {
+    millis: {"id": 1, "type": "uint32"},
+    ticket: {"id": 2, "type": "fixed64"},
   } },
   TxnCheck: { options, fields: {
     key: {"id": 1, "type": "bytes", "options": {"default": ""}},

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import math
 import os
-import random
 import re
 import secrets
 import socket
@@ -23,7 +23,9 @@ from ._errors import CairnError, client_closed
 from ._runtime import Mailbox
 
 _HELD_FRACTION = 7 / 8  # of the time to live, because clocks differ in speed
-_WAIT_AT_NODE_SECONDS = 0.25
+_CANCELLATION_CHECK_SECONDS = 0.25
+_POLL_SECONDS = 0.05  # at a node of release 0.7, which has no queue
+_MAX_WAIT_MILLIS = 2**31 - 1
 _CLEANUP_SECONDS = 1.0
 _HOLDER = re.compile(rb"(process[ ,]\d[\w ,.:-]{0,400})[ ,][0-9a-f]{16}\Z")
 
@@ -109,7 +111,7 @@ class Lease:
         self._open_leases.add(self)
         try:
             self._runtime.spawn("lock", self._keep(wait, result))
-            while (outcome := await result.get(_WAIT_AT_NODE_SECONDS)) is None:
+            while (outcome := await result.get(_CANCELLATION_CHECK_SECONDS)) is None:
                 if is_cancelled():
                     raise CancelledError  # like a job that was cancelled before it began
         except BaseException as interruption:
@@ -164,35 +166,41 @@ class Lease:
             self._open_leases.discard(self)
 
     async def _wait_for_key(self, wait: float) -> float:
-        """Returns the time at which the successful request was sent."""
+        """Returns the time at which the successful request was sent.
+
+        The node answers a queued put within a second. The next put keeps the place by its ticket.
+        """
         in_time = monotonic()
         deadline = in_time + wait
-        at_node = 0.0
+        ticket = 0
         while not self._has_ended():
             sent = monotonic()
-            answer = await self._take(at_node)
-            if not answer.not_met:
-                if monotonic() < sent + self._ttl / 2 and not self._has_ended():
-                    return sent
-                await self._delete(self._calls.timeout)  # unwanted, or too late to be renewed
+            left = deadline - sent
+            answer = await self._take(left, ticket)
+            if self._has_ended():
+                await self._delete(self._calls.timeout)  # the lock, or the place in its queue
+            elif answer.not_met:
+                if left <= 0:
+                    raise _busy(answer.found.data)
+                if not (ticket := answer.ticket):
+                    await self._calls.nodes.pause(min(_POLL_SECONDS, left))
+                in_time = monotonic()
+            elif monotonic() < sent + self._ttl / 2:
+                return sent
+            else:
+                await self._delete(self._calls.timeout)
                 if monotonic() > in_time + self._calls.timeout:
                     raise CairnError(
                         "DEADLINE_EXCEEDED", "The lock's ttl is too short to renew it."
                     )
-                continue
-            in_time = monotonic()
-            left = deadline - in_time
-            if left <= 0:
-                raise _busy(answer.found.data)
-            if at_node:  # the node may answer at once
-                await self._calls.nodes.pause(sent + random.uniform(0.02, 0.05) - in_time)
-            at_node = min(_WAIT_AT_NODE_SECONDS, left, self._ttl / 8, self._calls.timeout / 8)
         raise client_closed()
 
-    async def _take(self, wait_at_node: float) -> wire.PutResponse:
+    async def _take(self, wait: float, ticket: int) -> wire.PutResponse:
         self._owner = _new_owner()
         request = self._put(wire.Condition(absent=True))
-        request.await_delete_millis = int(wait_at_node * 1000)
+        if wait > 0:
+            request.lock_wait.millis = math.ceil(min(wait * 1000, _MAX_WAIT_MILLIS))
+            request.lock_wait.ticket = ticket
         try:
             answer = await self._calls.write(
                 request, wire.PutResponse, self._calls.timeout, is_urgent=True
@@ -254,6 +262,10 @@ async def release_all(calls: Calls, open_leases: set[Lease]) -> None:
     for lease in leases:
         if not lease._is_released:
             lease.lost.set()
+    waiting_until = monotonic() + min(_CLEANUP_SECONDS, calls.timeout)
+    for lease in leases:
+        if lease._is_waiting and (left := waiting_until - monotonic()) > 0:
+            await lease._delete(left)  # has the node answer the queued put at once
     await _briefly(calls, lambda: not any(lease._is_waiting for lease in leases))
     for lease in leases:
         if monotonic() < deadline:  # otherwise no node answers, and the lock expires

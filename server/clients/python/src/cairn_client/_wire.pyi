@@ -91,10 +91,12 @@ class ExistsRequest(Message):
 class ExistsResponse(Message):
     header: ResponseHeader
     exists: bool
+    lock_waiters: int
     def __init__(
         self,
         header: ResponseHeader | None = ...,
         exists: bool | None = ...,
+        lock_waiters: int | None = ...,
     ) -> None: ...
 
 class PageRequest(Message):
@@ -259,6 +261,7 @@ class PutRequest(Message):
     return_found: bool
     keep_expiry: bool
     await_delete_millis: int
+    lock_wait: LockWait
     def __init__(
         self,
         key: bytes | None = ...,
@@ -270,6 +273,7 @@ class PutRequest(Message):
         return_found: bool | None = ...,
         keep_expiry: bool | None = ...,
         await_delete_millis: int | None = ...,
+        lock_wait: LockWait | None = ...,
     ) -> None: ...
 
 class PutResponse(Message):
@@ -277,12 +281,14 @@ class PutResponse(Message):
     version: int
     not_met: bool
     found: Value
+    ticket: int
     def __init__(
         self,
         header: ResponseHeader | None = ...,
         version: int | None = ...,
         not_met: bool | None = ...,
         found: Value | None = ...,
+        ticket: int | None = ...,
     ) -> None: ...
 
 class DeleteRequest(Message):
@@ -598,6 +604,15 @@ class Condition(Message):
         absent: bool | None = ...,
         present: bool | None = ...,
         value: bytes | None = ...,
+    ) -> None: ...
+
+class LockWait(Message):
+    millis: int
+    ticket: int
+    def __init__(
+        self,
+        millis: int | None = ...,
+        ticket: int | None = ...,
     ) -> None: ...
 
 class TxnCheck(Message):

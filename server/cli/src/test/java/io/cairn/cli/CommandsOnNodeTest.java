@@ -1,6 +1,7 @@
 package io.cairn.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.cairn.cli.TestShell.Result;
 import io.cairn.cli.shell.ExitCode;
@@ -17,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -84,23 +86,30 @@ class CommandsOnNodeTest {
     run("put", "--ttl=1h", "a", "process 1 " + id);
     run("put", "--ttl=1h", "b", "w 3 process,2,on,web-3,since,2021-01-01T00:00:00Z," + id);
     run("put", "--ttl=1h", "c", "process 3 on batch since 2020-01-01T00:00:00Z " + id);
-    run("put", "--ttl=1h", "c#waiters", id + " " + id);
     run("put", "--ttl=1h", "no/time", "process 4 on batch since 2020-13 " + id);
     run("put", "--ttl=1h", "session", "ann " + id);
     run("put", "lasting", "process 5 " + id);
+    try (DistributedKVStore waiters = DistributedKVStore.connect(TestNodes.address(node))) {
+      for (int i = 0; i < 2; i++) {
+        var _ = // it fails when the store is closed
+            CompletableFuture.runAsync(
+                () -> waiters.lock("c", Duration.ofHours(1)), Thread::startVirtualThread);
+      }
+      await().until(() -> Lock.waiters(waiters.client(), new byte[] {'c'}) == 2);
 
-    assertThat(run("locks").out().replaceAll("\\d+d \\d+h", "AGE").replaceAll(" +", " "))
-        .isEqualTo(
-            """
-             LOCK HELD FOR HOST PROCESS QUEUED CANDIDATE
-             c AGE batch 3 2
-             b AGE web-3 2 0 w 3
-             a ? ? 1 0
-            """);
-    assertThat(run("locks", "--prefix=c", "-o", "json").out().replace('"', '\''))
-        .isEqualTo(
-            "{'key':'c','since':'2020-01-01T00:00:00Z','host':'batch','pid':3,'queued':2,"
-                + "'candidate':null}\n");
+      assertThat(run("locks").out().replaceAll("\\d+d \\d+h", "AGE").replaceAll(" +", " "))
+          .isEqualTo(
+              """
+               LOCK HELD FOR HOST PROCESS QUEUED CANDIDATE
+               c AGE batch 3 2
+               b AGE web-3 2 0 w 3
+               a ? ? 1 0
+              """);
+      assertThat(run("locks", "--prefix=c", "-o", "json").out().replace('"', '\''))
+          .isEqualTo(
+              "{'key':'c','since':'2020-01-01T00:00:00Z','host':'batch','pid':3,'queued':2,"
+                  + "'candidate':null}\n");
+    }
     assertThat(run("locks", "--prefix=d").err()).contains("no lock is held");
     assertThat(run("lock", "--wait=0", "a", "true").err()).contains("held by process 1.");
     assertThat(run("lock", "--wait=0", "session", "true").err()).contains("held by somebody else");

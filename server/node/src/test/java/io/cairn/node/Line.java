@@ -3,7 +3,6 @@ package io.cairn.node;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnClientBuilder;
 import io.cairn.v1.KvGrpc;
-import io.cairn.v1.PutRequest;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -19,8 +18,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /** The way from one client to a node, on which a test holds back requests or answers. */
 final class Line implements ClientInterceptor {
+  /** The calls of the key-value service. */
+  final AtomicInteger calls = new AtomicInteger();
+
   final AtomicInteger puts = new AtomicInteger();
-  final AtomicInteger waitingPuts = new AtomicInteger();
   final AtomicInteger deletes = new AtomicInteger();
 
   private volatile CompletableFuture<Boolean> requests = CompletableFuture.completedFuture(true);
@@ -56,19 +57,13 @@ final class Line implements ClientInterceptor {
   public <Q, A> ClientCall<Q, A> interceptCall(
       MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
     boolean isPut = method.equals(KvGrpc.getPutMethod());
+    calls.addAndGet(KvGrpc.SERVICE_NAME.equals(method.getServiceName()) ? 1 : 0);
     puts.addAndGet(isPut ? 1 : 0);
     deletes.addAndGet(method.equals(KvGrpc.getDeleteMethod()) ? 1 : 0);
     return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
       @Override
       public void start(Listener<A> listener, Metadata headers) {
         super.start(isPut ? held(listener) : listener, headers);
-      }
-
-      @Override
-      public void sendMessage(Q request) {
-        boolean waits = request instanceof PutRequest put && put.getAwaitDeleteMillis() > 0;
-        waitingPuts.addAndGet(waits ? 1 : 0);
-        super.sendMessage(request);
       }
 
       @Override

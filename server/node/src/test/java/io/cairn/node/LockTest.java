@@ -1,6 +1,7 @@
 package io.cairn.node;
 
 import static io.cairn.node.SharedNodeTest.pass;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -144,7 +145,7 @@ class LockTest extends OwnNodeTest {
     try (Election ann = store.election("leader", "ann", LONG, annLeads)) {
       await().until(ann::isLeader);
       try (Election bob = store.election("leader", "bob", LONG, lock -> leaders.add("bob"))) {
-        await().until(() -> TestNodes.metric(node, "cairn_feeds_open") == 1);
+        await().until(() -> Lock.waiters(client, "leader".getBytes(UTF_8)) == 1);
         assertThat(bob.isLeader()).isFalse();
         resigns.countDown();
         await().until(() -> leaders.size() > 1);

@@ -1,7 +1,9 @@
 package io.cairn.node;
 
 import static io.cairn.client.WriteOption.expireAfter;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.cairn.client.DistributedKVStore;
@@ -9,6 +11,7 @@ import io.cairn.client.Lock;
 import io.cairn.v1.Condition;
 import io.cairn.v1.DeleteRequest;
 import io.cairn.v1.KvGrpc;
+import io.cairn.v1.LockWait;
 import io.cairn.v1.PutRequest;
 import io.cairn.v1.PutResponse;
 import io.grpc.ManagedChannel;
@@ -17,9 +20,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Future;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** The order in which waiters get a lock. */
@@ -57,58 +57,73 @@ class LockTurnsTest extends SharedNodeTest {
   }
 
   @Test
-  void deadWaitersAreSkippedAndRemoved() {
-    String dead =
-        IntStream.range(0, 1000).mapToObj("%016x"::formatted).collect(Collectors.joining(" "));
-    other.put("job#waiters", dead, expireAfter(LONG));
-
-    connect().lock("job", LONG).close();
-
-    assertThat(other.keys()).isEmpty();
-  }
-
-  @Test
-  void theLastAttemptTakesAFreeLockAndLeavesTheQueueAlone() {
-    other.put("job#waiters", "0123456789abcdef", expireAfter(LONG));
-    try (Lock lock = connect().tryLock("job", LONG, Duration.ZERO)) {
-      assertThat(lock).isNotNull();
-    }
-    assertThat(other.get("job#waiters")).isEqualTo("0123456789abcdef");
-  }
-
-  @Test
-  void aWaiterDoesWithoutAQueueWhoseKeyIsTakenOrTooLong() throws Exception {
-    other.put("job#waiters", "the user's");
-    for (String name : List.of("job", "x".repeat(64 << 10))) {
-      DistributedKVStore store = connect();
-      Lock held = other.lock(name, LONG);
-      Task<Lock> waiter = new Task<>(() -> store.lock(name, LONG));
-      assertThat(store.tryLock(name, LONG, Duration.ofMillis(100))).isNull();
-      held.close();
-      waiter.get().close();
-    }
-    assertThat(other.keys()).containsExactly("job#waiters");
-    assertThat(other.get("job#waiters")).isEqualTo("the user's");
-  }
-
-  /** The other program does what a client of release 01994544 does. */
-  @Test
-  void aWaiterThatAnOlderClientHasPassedOverInsists() throws Exception {
-    other.put("job", "old 1", expireAfter(LONG));
+  void aFreeLockTakesOneCallAndItsReleaseAnother() {
     DistributedKVStore store = connect(line.to(node));
-    Task<Lock> waiter = new Task<>(() -> store.lock("job", LONG));
-    awaitWaiters(1);
-    AtomicInteger turn = new AtomicInteger(1);
+    int before = line.calls.get();
 
-    await()
-        .until(() -> {
-          // It has released the lock, and taken it again.
-          other.put("job", "old " + turn.incrementAndGet(), expireAfter(LONG));
-          return line.waitingPuts.get() > 0;
-        });
+    store.lock("job", LONG).close();
 
-    other.delete("job");
-    assertThat(waiter.get().isHeld()).isTrue();
+    assertThat(line.calls).hasValue(before + 2);
+  }
+
+  @Test
+  void waitersThatFallSilentNeverGetTheLock() throws Exception {
+    Lock held = other.lock("silent", LONG);
+    ManagedChannel channel = node.newChannel();
+    try {
+      KvGrpc.KvFutureStub kv = KvGrpc.newFutureStub(channel);
+      List<Future<PutResponse>> silent = new ArrayList<>();
+      for (int i = 0; i < 100; i++) {
+        silent.add(kv.put(queued("silent " + i).build()));
+      }
+      await()
+          .until(() ->
+              Lock.waiters(other.client(), "silent".getBytes(UTF_8)) == 100
+                  || silent.stream().allMatch(Future::isDone));
+      DistributedKVStore store = connect();
+      Task<Lock> last = new Task<>(() -> store.lock("silent", LONG));
+      held.close();
+
+      assertThat(last.get().token()).isGreaterThan(held.token());
+      for (Future<PutResponse> answer : silent) {
+        assertThat(answer.get().getNotMet()).isTrue();
+      }
+    } finally {
+      channel.shutdownNow();
+    }
+  }
+
+  private static PutRequest.Builder queued(String value) {
+    return TestNodes.put("silent", value).toBuilder()
+        .setCondition(Condition.newBuilder().setAbsent(true))
+        .setTtlMillis(LONG.toMillis())
+        .setLockWait(LockWait.newBuilder().setMillis(Integer.MAX_VALUE));
+  }
+
+  @Test
+  void onlyAPutThatCanTakeALockMayQueue() {
+    ManagedChannel channel = node.newChannel();
+    try {
+      KvGrpc.KvBlockingStub kv = KvGrpc.newBlockingStub(channel);
+      for (PutRequest.Builder invalid :
+          List.of(queued("").clearCondition(), queued("").clearTtlMillis())) {
+        assertThatThrownBy(() -> kv.put(invalid.build())).hasMessageContaining("lock_wait needs");
+      }
+      assertThat(other.keys()).isEmpty();
+    } finally {
+      channel.shutdownNow();
+    }
+  }
+
+  @Test
+  void aWaitForALockIsNotTheLatencyOfAPut() throws Exception {
+    DistributedKVStore store = connect();
+    try (Lock _ = other.lock("job", LONG)) {
+      String puts = "cairn_call_seconds_count{call=\"put\"}";
+      double before = TestNodes.metric(node, puts);
+      assertThat(store.tryLock("job", LONG, Duration.ofMillis(200))).isNull();
+      assertThat(TestNodes.metric(node, puts)).as("only the last attempt").isEqualTo(before + 1);
+    }
   }
 
   @Test
@@ -122,22 +137,27 @@ class LockTurnsTest extends SharedNodeTest {
   }
 
   @Test
-  void aReleaseReportsWhetherSomebodyElseHasAsked() {
+  void aReleaseReportsWhetherSomebodyWaits() throws Exception {
     ManagedChannel channel = node.newChannel();
     DeleteRequest release =
         DeleteRequest.newBuilder()
-            .setKey(ByteString.copyFromUtf8("asked"))
+            .setKey(ByteString.copyFromUtf8("job"))
             .setCondition(Condition.newBuilder().setPresent(true))
             .build();
     try {
-      for (boolean asks : List.of(false, true, false)) {
-        other.put("asked", "holder", expireAfter(LONG));
-        if (asks) {
-          assertThat(other.tryLock("asked", LONG, Duration.ZERO)).isNull();
-        }
-        assertThat(KvGrpc.newBlockingStub(channel).delete(release).getUncontended())
-            .isEqualTo(!asks);
-      }
+      KvGrpc.KvBlockingStub kv = KvGrpc.newBlockingStub(channel);
+      await()
+          .until(() -> {
+            other.put("job", "holder", expireAfter(LONG));
+            return kv.delete(release).getUncontended();
+          });
+
+      other.put("job", "holder", expireAfter(LONG));
+      DistributedKVStore store = connect();
+      Task<Lock> waiter = new Task<>(() -> store.lock("job", LONG));
+      awaitWaiters(1);
+      assertThat(kv.delete(release).getUncontended()).isFalse();
+      assertThat(waiter.get().isHeld()).isTrue();
     } finally {
       channel.shutdownNow();
     }

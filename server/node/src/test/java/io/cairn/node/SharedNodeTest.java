@@ -1,8 +1,11 @@
 package io.cairn.node;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.cairn.client.CairnClientBuilder;
 import io.cairn.client.CairnException;
 import io.cairn.client.DistributedKVStore;
+import io.cairn.client.Lock;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -74,11 +77,7 @@ abstract class SharedNodeTest {
 
   /** Waits until this many are in the queue of the lock "job". */
   static void awaitWaiters(int count) {
-    await()
-        .until(() -> {
-          String queue = other.get("job#waiters");
-          return count == (queue == null ? 0 : queue.split(" ", -1).length);
-        });
+    await().until(() -> Lock.waiters(other.client(), "job".getBytes(UTF_8)) == count);
   }
 
   /** Returns when the latch is open, or with the flag set when the thread is interrupted. */

@@ -24,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -88,9 +89,16 @@ public final class LockCommand extends ClientCommand {
       description = "Maximum time to wait for the lock. Default: no limit.")
   @Nullable Duration wait;
 
+  @Mixin BytesOption bytes;
+
+  @Override
+  protected void checkArguments() {
+    bytes.check();
+  }
+
   @Override
   protected int run(CairnClient client) throws IOException {
-    byte[] key = new BytesOption().parse("NAME", name);
+    byte[] key = bytes.parse("NAME", name);
     Thread main = Thread.currentThread();
     Interruption interruption = new Interruption(main::interrupt, RELEASE_TIMEOUT);
     try (client) { // closing waits until the lock and the place in its queue are given up

@@ -1,10 +1,8 @@
 package io.cairn.cli.data;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNullElse;
 
-import com.google.common.primitives.Bytes;
 import io.cairn.cli.rows.JsonLinesCodec;
 import io.cairn.cli.shell.BytesOption;
 import io.cairn.cli.shell.ClientCommand;
@@ -17,17 +15,14 @@ import io.cairn.client.CairnClient;
 import io.cairn.client.CloseableIterator;
 import io.cairn.client.ConsistencyLevel;
 import io.cairn.client.KeyValue;
+import io.cairn.client.Lock;
 import io.cairn.client.LockHolder;
 import io.cairn.client.ScanOptions;
-import io.cairn.client.VersionedValue;
 import io.cairn.replication.core.record.Key;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -38,26 +33,17 @@ import picocli.CommandLine.Mixin;
     description = {
       "List the held locks and their holders, the longest held first.",
       "This scans the keys and their values, so give --prefix if there are many.",
-      "QUEUED counts the waiting Java clients and `cairn lock` commands. Other clients do not queue."
+      "QUEUED counts the clients that wait for the lock."
     },
     footer = {"  cairn locks", "  cairn locks --prefix jobs/", "  cairn locks -o json"})
 public final class LocksCommand extends ClientCommand {
-  /**
-   * Appended to a lock's key, this gives the key of its queue, whose value lists the waiters with
-   * spaces between them.
-   */
-  private static final byte[] QUEUE = "#waiters".getBytes(US_ASCII);
-
-  private record Held(Key key, LockHolder holder) {}
+  private record Held(Key key, LockHolder holder, int queued) {}
 
   @Mixin RangeOptions range;
   @Mixin BytesOption bytes;
   @Mixin DataFormat format;
 
   private final List<Held> locks = new ArrayList<>();
-
-  /** The length of each lock's queue, by the queue's key. */
-  private final Map<Key, Integer> queues = new HashMap<>();
 
   @Override
   protected void checkArguments() {
@@ -71,7 +57,7 @@ public final class LocksCommand extends ClientCommand {
     try (Progress progress = new Progress(shell(), "scan");
         CloseableIterator<KeyValue> entries = client.scan(ScanOptions.in(range.range(bytes)))) {
       for (long rows = 1; entries.hasNext(); rows++) {
-        inspect(entries.next());
+        inspect(client, entries.next());
         progress.update(rows, 0, 0);
       }
     }
@@ -87,32 +73,11 @@ public final class LocksCommand extends ClientCommand {
     return ExitCode.OK;
   }
 
-  /**
-   * Records an entry if it is a lock or a lock's queue. The scan always reaches a lock before its
-   * queue.
-   */
-  private void inspect(KeyValue entry) {
-    VersionedValue value = entry.value();
-    if (value.ttlMillis() == 0) {
-      return;
-    }
-    LockHolder holder = LockHolder.ofOrNull(value);
+  private void inspect(CairnClient client, KeyValue entry) {
+    LockHolder holder = LockHolder.ofOrNull(entry.value());
     if (holder != null) {
-      locks.add(new Held(Key.of(entry.key()), holder));
-      queues.put(queueOf(entry.key()), 0);
-    } else {
-      queues.computeIfPresent(
-          Key.of(entry.key()),
-          (key, none) -> Collections.frequency(Bytes.asList(value.value()), (byte) ' ') + 1);
+      locks.add(new Held(Key.of(entry.key()), holder, Lock.waiters(client, entry.key())));
     }
-  }
-
-  private static Key queueOf(byte[] lock) {
-    return Key.of(Bytes.concat(lock, QUEUE));
-  }
-
-  private int queued(Held lock) {
-    return queues.getOrDefault(queueOf(lock.key().toByteArray()), 0);
   }
 
   private void printTable() {
@@ -126,7 +91,7 @@ public final class LocksCommand extends ClientCommand {
           since == null ? "?" : Units.millis(Math.max(0, nowMillis - since.toEpochMilli())),
           requireNonNullElse(holder.host(), "?"),
           holder.pid(),
-          queued(lock),
+          lock.queued(),
           requireNonNullElse(holder.candidate(), ""));
     }
     table.print(shell().out());
@@ -136,11 +101,11 @@ public final class LocksCommand extends ClientCommand {
     LockHolder holder = lock.holder();
     Json.Fields fields =
         json -> {
-          JsonLinesCodec.writeBytes(json, "key", lock.key().toByteArray());
+          JsonLinesCodec.writeKey(json, "key", lock.key().toByteArray(), bytes.hasTuples());
           json.name("since").value(Objects.toString(holder.since(), null));
           json.name("host").value(holder.host());
           json.name("pid").value(holder.pid());
-          json.name("queued").value(queued(lock));
+          json.name("queued").value(lock.queued());
           json.name("candidate").value(holder.candidate());
         };
     println(Json.object(fields));

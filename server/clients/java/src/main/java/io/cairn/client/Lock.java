@@ -1,7 +1,11 @@
 package io.cairn.client;
 
+import com.google.protobuf.ByteString;
+import io.cairn.client.internal.Call;
+import io.cairn.client.internal.Route;
 import io.cairn.client.internal.Rpc;
-import io.cairn.v1.DeleteResponse;
+import io.cairn.v1.ExistsRequest;
+import io.cairn.v1.ExistsResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,16 +58,6 @@ public final class Lock implements AutoCloseable {
   private final Thread taker = Thread.currentThread();
 
   /**
-   * When this client's <i>streak</i> began: the time for which it has held the lock back to back,
-   * by taking it again right after each release. Waiters of an old release do not queue, and would
-   * starve. So after a long streak the client leaves the lock free for a moment ({@link Locks}).
-   */
-  private final long streakSinceNanos;
-
-  /** True if this holder adds to the streak of an earlier one in the same client. */
-  private final boolean continuesStreak;
-
-  /**
    * Ends the lock when its client is closed, in two steps. {@code stop} tells the holder that the
    * lock is lost. {@code leave} later releases it, unless an elected leader's function is still
    * running on another thread; the key is then left to expire.
@@ -90,9 +84,6 @@ public final class Lock implements AutoCloseable {
 
   private volatile boolean isLost;
 
-  /** Completes when this holder has removed itself from the {@link LockQueue}. */
-  private volatile CompletableFuture<?> queueLeft = OpenResources.DONE;
-
   private final AtomicBoolean closed = new AtomicBoolean();
   private final CompletableFuture<Boolean> released = new CompletableFuture<>();
 
@@ -102,23 +93,13 @@ public final class Lock implements AutoCloseable {
 
   /**
    * @param sentNanos when the request that took the lock was sent
-   * @param streakNanos the length of the streak that this holder continues; 0 for none
    */
-  Lock(
-      ClientState state,
-      byte[] key,
-      byte[] owner,
-      Duration ttl,
-      long token,
-      long sentNanos,
-      long streakNanos) {
+  Lock(ClientState state, byte[] key, byte[] owner, Duration ttl, long token, long sentNanos) {
     this.state = state;
     this.key = key;
     this.owner = owner;
     this.ttl = ttl;
     this.token = token;
-    streakSinceNanos = state.timer().nanoTime() - streakNanos;
-    continuesStreak = streakNanos > 0;
     heldUntilNanos = sentNanos + validityNanos();
   }
 
@@ -138,11 +119,6 @@ public final class Lock implements AutoCloseable {
     // The first renewal is due a third of the time to live after the lock was requested.
     renewAt(heldUntilNanos - validityNanos() + ttl.toNanos() / 3);
     checkExpiry();
-  }
-
-  /** Makes {@link #close} also wait until the holder has left the queue. */
-  void closeAfter(CompletableFuture<?> left) {
-    queueLeft = left;
   }
 
   byte[] key() {
@@ -203,6 +179,17 @@ public final class Lock implements AutoCloseable {
       listeners.clear();
     }
     return OpenResources.allOf(told);
+  }
+
+  /** Asks the cluster how many callers wait for the lock with this key. */
+  public static int waiters(CairnClient client, byte[] key) {
+    ClientState state = client.state();
+    state.callbacks().requireMayBlock();
+    ExistsRequest request = ExistsRequest.newBuilder().setKey(ByteString.copyFrom(key)).build();
+    Route route = Route.toShardOf(state, key.clone(), true);
+    Call<?, ?, ExistsResponse> call =
+        new Call<>(state, Rpc.EXISTS, route, null, _ -> request, state.timer().nanoTime());
+    return CairnClient.await(call.start(true), false).getLockWaiters();
   }
 
   // Renewal
@@ -270,36 +257,23 @@ public final class Lock implements AutoCloseable {
   @Override
   public void close() {
     long nanos = Math.min(ttl.toNanos(), state.options().deadline().toNanos());
-    state.awaitIfMayBlock(CompletableFuture.allOf(release(), queueLeft), nanos);
+    state.awaitIfMayBlock(release(), nanos);
   }
 
-  /**
-   * Releases the lock once, and reports the streak to {@link Locks}. A new streak begins only if
-   * somebody else may be waiting, which the answer to the delete tells.
-   */
   private CompletableFuture<?> release() {
     if (closed.compareAndSet(false, true)) {
-      long heldNanos = state.timer().nanoTime() - streakSinceNanos;
-      CompletableFuture<Boolean> isWanted = release(state, key, owner, ttl);
       var _ = // it does not fail
           state
               .openResources()
-              .finishBeforeEnd(isWanted)
-              .thenRun(() -> onReleased(isWanted.join() || continuesStreak ? heldNanos : 0));
+              .finishBeforeEnd(release(state, key, owner, ttl))
+              .thenRun(() -> released.complete(true));
       state.openResources().remove(resource);
+      state.locks().onEnded(this);
     }
     return released;
   }
 
-  private void onReleased(long heldNanos) {
-    state.locks().onReleased(this, heldNanos, state.timer().nanoTime());
-    released.complete(true);
-  }
-
-  /**
-   * Deletes the key if it has this value. Tries again until the key has expired by itself. The
-   * result is true if somebody may be waiting for the lock.
-   */
+  /** Deletes the key if it has this value. Tries again until the key has expired by itself. */
   static CompletableFuture<Boolean> release(
       ClientState state, byte[] key, byte[] owner, Duration ttl) {
     CompletableFuture<Boolean> over = new CompletableFuture<>();
@@ -308,19 +282,16 @@ public final class Lock implements AutoCloseable {
       @Override
       public void run() {
         var _ = // the callback handles both endings
-            state
-                .ownCalls()
-                .deleteIf(Rpc.DELETE, key, Condition.value(owner))
-                .whenComplete(this::onEnd);
+            state.ownCalls().deleteIf(key, Condition.value(owner)).whenComplete(this::onEnd);
       }
 
-      private void onEnd(@Nullable DeleteResponse answer, @Nullable Throwable failure) {
+      private void onEnd(@Nullable Written written, @Nullable Throwable failure) {
         if (failure instanceof CairnException known
             && known.reason().isRetryable()
             && state.timer().nanoTime() - untilNanos < 0) {
           state.timer().schedule(this, RELEASE_PAUSE_NANOS);
         } else {
-          over.complete(answer == null || !answer.getUncontended());
+          over.complete(true);
         }
       }
     }.run();

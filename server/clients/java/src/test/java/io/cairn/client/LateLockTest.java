@@ -3,13 +3,10 @@ package io.cairn.client;
 import static io.cairn.client.ClientFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.cairn.v1.DeleteResponse;
-import io.cairn.v1.GetResponse;
 import io.cairn.v1.PutResponse;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Collections;
 import org.junit.jupiter.api.Test;
 
 /** Tests a lock that expires before its holder gets the answer. */
@@ -27,19 +24,10 @@ class LateLockTest extends FakeClusterTest {
     };
   }
 
-  @SuppressWarnings("unchecked")
-  private static FakeNode.Fault absent() {
-    return (apply, caller) -> {
-      ((StreamObserver<GetResponse>) caller).onNext(GetResponse.getDefaultInstance());
-      caller.onCompleted();
-    };
-  }
-
   @Test
   void isAskedForAgain() throws IOException {
     use(ClientFixture.of(1, false));
     fixture.timer.hold = true;
-    node.faults.addAll(Collections.nCopies(2, absent())); // the queue and the lock
     node.faults.add(late(fixture.timer, 7));
 
     Lock lock = client.lock(bytes("job"), TTL);
@@ -47,44 +35,6 @@ class LateLockTest extends FakeClusterTest {
     assertThat(lock.isHeld()).isTrue();
     assertThat(lock.token()).isGreaterThan(7);
     assertThat(node.faults).isEmpty();
-  }
-
-  @Test
-  void aClientThatTakesALockBackToBackLeavesAGapForOlderWaiters() throws IOException {
-    use(ClientFixture.of(1, false));
-    fixture.timer.hold = true;
-    try (Lock lock = client.lock(bytes("job"), TTL)) {
-      fixture.timer.advance(TTL.toNanos() / 4);
-      assertThat(lock.isHeld()).isTrue();
-    }
-    long releasedNanos = System.nanoTime();
-
-    client.lock(bytes("job"), TTL);
-
-    assertThat(System.nanoTime() - releasedNanos).isGreaterThanOrEqualTo(Locks.GAP_NANOS);
-  }
-
-  @Test
-  @SuppressWarnings("unchecked")
-  void thereIsNoGapIfNobodyElseHasAsked() throws IOException {
-    use(ClientFixture.of(1, false));
-    fixture.timer.hold = true;
-    Lock lock = client.lock(bytes("job"), TTL);
-    fixture.timer.advance(TTL.toNanos() / 4);
-    fixture
-        .node()
-        .faults
-        .add((apply, caller) -> {
-          apply.run();
-          ((StreamObserver<DeleteResponse>) caller)
-              .onNext(DeleteResponse.newBuilder().setUncontended(true).build());
-          caller.onCompleted();
-        });
-    lock.close();
-
-    client.lock(bytes("job"), TTL);
-
-    assertThat(node.applied).as("writes; a pause would join the queue").isEqualTo(3);
   }
 
   @Test

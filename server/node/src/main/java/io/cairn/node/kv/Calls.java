@@ -134,7 +134,14 @@ final class Calls implements PipelinePath.Table {
                 checks::exists,
                 request -> bytes(request.getKey()) + items(request.getSeenCount()),
                 (request, bytes, caller) ->
-                    new ReadCall.Exists(callContext, diskReads, request, bytes, caller).begin()),
+                    new ReadCall.Exists(
+                            callContext,
+                            diskReads,
+                            request,
+                            commands.lockWaiters(request.getKey()),
+                            bytes,
+                            caller)
+                        .begin()),
             PipelineOperation::getExists,
             PipelineAnswer.Builder::setExists);
     page =

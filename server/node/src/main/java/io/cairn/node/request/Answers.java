@@ -21,6 +21,7 @@ import io.cairn.replication.core.replica.WriteResult;
 import io.cairn.storage.StoreClosedException;
 import io.cairn.storage.StoreException;
 import io.cairn.v1.MultiGetResponse;
+import io.cairn.v1.PutResponse;
 import io.cairn.v1.ResponseHeader;
 import io.cairn.v1.Seen;
 import java.util.HashMap;
@@ -335,5 +336,10 @@ public final class Answers {
     LOG.error("A request failed unexpectedly", failed);
     return FailureStatus.ofRead(
         Failure.INTERNAL, "The node failed to answer; its log has the details: " + failed);
+  }
+
+  /** True if the call has waited for a lock, so that its time says nothing about the node. */
+  static boolean hasQueued(Object response) {
+    return response instanceof PutResponse put && put.getTicket() != 0;
   }
 }

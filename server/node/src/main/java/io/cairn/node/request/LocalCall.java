@@ -81,7 +81,9 @@ final class LocalCall<Q, R> extends ClientCall<Q, R> implements Caller<R> {
   @Override
   public void answer(R response) {
     if (answered.compareAndSet(false, true)) {
-      call.timer().record(System.nanoTime() - arrivedNanos, TimeUnit.NANOSECONDS);
+      if (!Answers.hasQueued(response)) {
+        call.timer().record(System.nanoTime() - arrivedNanos, TimeUnit.NANOSECONDS);
+      }
       end(response, Status.OK, new Metadata());
     }
   }

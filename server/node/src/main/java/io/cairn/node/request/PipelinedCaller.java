@@ -135,7 +135,7 @@ final class PipelinedCaller<R> extends Trace implements Caller<R> {
       return;
     }
     PipelineAnswer sent = Objects.requireNonNull(answer);
-    if (!sent.hasFailure()) {
+    if (!sent.hasFailure() && !Answers.hasQueued(sent.getPut())) {
       timer.record(nowNanos - arrivedNanos, TimeUnit.NANOSECONDS);
     }
     if (origin != null) {

@@ -93,6 +93,14 @@ public record RequestValidator(NodeConfig.Limits limits) {
     if (problem == null && request.hasCondition()) {
       problem = condition(request.getCondition());
     }
+    if (problem == null && request.hasLockWait()) {
+      problem =
+          request.getCondition().getAbsent() && request.getTtlMillis() != 0
+              ? unknownFields(request.getLockWait())
+              : FailureStatus.ofRead(
+                  Failure.INVALID_CONDITION,
+                  "A put with lock_wait needs the condition absent and a time to live.");
+    }
     if (problem == null
         && (request.hasCondition() || request.getReturnFound() || request.getKeepExpiry())) {
       problem = strong(request.getConsistency());

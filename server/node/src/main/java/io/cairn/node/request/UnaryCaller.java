@@ -111,7 +111,9 @@ public final class UnaryCaller<R> implements Caller<R>, Admission.Results {
   @Override
   public void answer(R response) {
     long nowNanos = System.nanoTime();
-    timer.record(nowNanos - arrivedNanos, TimeUnit.NANOSECONDS);
+    if (!Answers.hasQueued(response)) {
+      timer.record(nowNanos - arrivedNanos, TimeUnit.NANOSECONDS);
+    }
     int bytes = ((MessageLite) response).getSerializedSize();
     if (bytes > Admission.CALL_BYTES) { // smaller ones are not worth watching
       onLeaving(bytes, nowNanos);

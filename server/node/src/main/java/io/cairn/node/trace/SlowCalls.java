@@ -16,6 +16,7 @@ import io.cairn.v1.ClearRequest;
 import io.cairn.v1.KeyRange;
 import io.cairn.v1.MultiGetRequest;
 import io.cairn.v1.PageRequest;
+import io.cairn.v1.PutRequest;
 import io.cairn.v1.TxnRequest;
 import io.grpc.Status;
 import io.micrometer.core.instrument.Counter;
@@ -97,6 +98,9 @@ public final class SlowCalls {
       Status.Code code,
       long arrivedNanos,
       Trace trace) {
+    if (request instanceof PutRequest put && put.hasLockWait() && code == Status.Code.OK) {
+      return; // it was asked to wait
+    }
     long nowNanos = System.nanoTime();
     List<Part> parts = trace.explain(arrivedNanos, nowNanos, pauses).parts();
     ByteString key = keyOrNull(request);

@@ -2,7 +2,9 @@ package io.cairn.node.kv.commit;
 
 import static io.cairn.node.kv.commit.CommandCodec.key;
 import static io.cairn.node.trace.Stage.KEY_LOCK;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
@@ -29,6 +31,7 @@ import io.cairn.replication.core.command.StoredNumber;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
+import io.cairn.replication.core.replica.Consistency;
 import io.cairn.replication.core.replica.WriteResult;
 import io.cairn.v1.Condition;
 import io.cairn.v1.DeleteRequest;
@@ -59,17 +62,14 @@ import org.jspecify.annotations.Nullable;
  * several shards goes to {@link Commits}.
  *
  * <p>Clients build locks from these calls: a put on condition that the key is absent takes the
- * lock, and a conditional delete releases it. A put may ask to wait in {@link WaitingPuts} for that
- * delete, so that it gets the lock before the former holder can take it again. The response to the
- * delete says whether the lock was <i>uncontended</i>, that is, whether no such put has been
- * refused since the previous delete.
+ * lock, and a conditional delete releases it. Such a put may wait in a {@link LockQueue}.
  */
 public final class CommandCalls {
   private final CallContext callContext;
   private final DiskReads diskReads;
   private final Commits commits;
   private final LongPredicate holdsLease;
-  private final WaitingPuts waitingPuts;
+  private final LockQueues lockQueues;
   private final Limits limits;
 
   /**
@@ -86,7 +86,7 @@ public final class CommandCalls {
     this.callContext = callContext;
     this.diskReads = diskReads;
     this.commits = commits;
-    waitingPuts = new WaitingPuts(commits.timer());
+    lockQueues = new LockQueues(commits.timer());
     limits =
         new Limits(
             config.limits().maxMessageBytes(),
@@ -104,51 +104,120 @@ public final class CommandCalls {
         request.hasCondition() || request.getReturnFound()
             ? conditional(put, request.hasCondition() ? request.getCondition() : null)
             : new Command(List.of(), List.of(), List.of(put));
-    BiConsumer<Call<PutResponse>, Answer> respond =
-        (call, answer) -> {
-          if (!answer.done() && request.getCondition().getAbsent()) {
-            waitingPuts.onFoundTaken(request.getKey());
-          }
-          PutResponse.Builder response =
-              PutResponse.newBuilder()
-                  .setHeader(call.header())
-                  .setVersion(version(answer))
-                  .setNotMet(!answer.done());
-          Value found = foundOrNull(answer, request.getReturnFound());
-          call.answer((found == null ? response : response.setFound(found)).build());
-        };
-    if (request.getAwaitDeleteMillis() == 0) {
-      new Call<>(command, bytes, caller, respond).run(request.getWriteId());
+    if (request.getCondition().getAbsent()
+        && (request.hasLockWait() || request.getAwaitDeleteMillis() != 0)) {
+      lockQueues.add(request.getKey(), new LockPut(request, command, bytes, caller));
     } else {
-      Span held = caller.trace().add(new Span(KEY_LOCK, System.nanoTime()));
-      waitingPuts.hold(
-          request.getKey(),
-          Integer.toUnsignedLong(request.getAwaitDeleteMillis()),
-          () -> {
-            held.end(System.nanoTime());
-            new Call<>(command, bytes, caller, respond).runHeld(request.getWriteId());
-          });
+      BiConsumer<Call<PutResponse>, Answer> respond =
+          (call, answer) -> call.answer(putResponse(request, call, answer).build());
+      new Call<>(command, bytes, caller, respond).run(request.getWriteId());
     }
   }
 
+  private static PutResponse.Builder putResponse(PutRequest request, Call<?> call, Answer answer) {
+    PutResponse.Builder response =
+        PutResponse.newBuilder()
+            .setHeader(call.header())
+            .setVersion(version(answer))
+            .setNotMet(!answer.done());
+    Value found = foundOrNull(answer, request.getReturnFound());
+    return found == null ? response : response.setFound(found);
+  }
+
+  /** A put in the queue of a lock. It may run several times, and on any thread. */
+  private final class LockPut extends WaitingPut {
+    private final PutRequest request;
+    private final Command command;
+    private final Share share;
+    private final Caller<PutResponse> caller;
+    private final Span held;
+
+    LockPut(PutRequest request, Command command, long bytes, Caller<PutResponse> caller) {
+      super(request, System.nanoTime(), caller.deadlineNanos());
+      this.request = request;
+      this.command = command;
+      this.caller = caller;
+      share = new Share(callContext.admission(), bytes);
+      held = caller.trace().add(new Span(KEY_LOCK, arrivedNanos));
+    }
+
+    @Override
+    boolean isGone() {
+      return caller.isGone();
+    }
+
+    @Override
+    boolean isAtLeader() {
+      return decidingShard(command).status().readRefusalOrNull(Consistency.STRONG) == null;
+    }
+
+    @Override
+    void run(boolean mayWrite) {
+      long nowNanos = System.nanoTime();
+      held.end(nowNanos);
+      Command allowed = mayWrite ? command : command.fencedBy(() -> false);
+      Call<PutResponse> call =
+          new Call<>(allowed, share, caller, this::onAnswer) {
+            @Override
+            void fail(FailureStatus status) {
+              lockQueues.tell(request.getKey(), (queue, _) -> queue.onFailed(LockPut.this));
+              super.fail(status);
+            }
+
+            @Override
+            long beganNanos() {
+              return nowNanos; // the wait for the lock is no sign of overload
+            }
+          };
+      if (caller.isGone()) {
+        call.fail(FailureStatus.ofRead(Failure.CANCELLED, "The client no longer waits."));
+      } else {
+        call.run(request.getWriteId());
+      }
+      call.flush();
+    }
+
+    private void onAnswer(Call<PutResponse> call, Answer answer) {
+      PutResponse.Builder response = putResponse(request, call, answer);
+      long expiresInNanos = MILLISECONDS.toNanos(response.getFound().getTtlMillis());
+      if (answer.done()) {
+        lockQueues.tell(request.getKey(), (queue, now) -> queue.onTaken(this, now));
+      } else if (!isAnonymous && response.hasFound() && expiresInNanos == 0) {
+        lockQueues.tell(request.getKey(), (queue, _) -> queue.onFailed(this));
+      } else if (lockQueues.holdsAgain(request.getKey(), this, expiresInNanos)) {
+        return;
+      }
+      call.answer(response.setTicket(hasWaited && !isAnonymous ? ticket : 0).build());
+    }
+  }
+
+  /** Returns the number of clients that wait at this node for the lock with this key. */
+  public int lockWaiters(ByteString key) {
+    return lockQueues.waiters(key);
+  }
+
   public void delete(DeleteRequest request, long bytes, Caller<DeleteResponse> caller) {
-    Write delete = Write.delete(key(request.getKey()));
+    ByteString key = request.getKey();
+    Write delete = Write.delete(key(key));
     Command command = conditional(delete, request.hasCondition() ? request.getCondition() : null);
     BiConsumer<Call<DeleteResponse>, Answer> respond =
         (call, answer) -> {
-          if (answer.done()) {
-            waitingPuts.onDeleted(request.getKey());
-          }
+          boolean hasQueue =
+              answer.done()
+                  ? lockQueues.tell(key, LockQueue::onReleased)
+                  : lockQueues.tell(
+                      key, (queue, now) -> queue.onLeft(request.getCondition().getValue(), now));
           DeleteResponse.Builder response =
               DeleteResponse.newBuilder()
                   .setHeader(call.header())
-                  .setUncontended(answer.done() && !waitingPuts.pollWanted(request.getKey()))
+                  .setUncontended(answer.done() && !hasQueue)
                   .setVersion(version(answer))
                   .setNotMet(!answer.done());
           Value found = foundOrNull(answer, request.getReturnFound());
           call.answer((found == null ? response : response.setFound(found)).build());
         };
     new Call<>(command, bytes, caller, respond).run(request.getWriteId());
+    lockQueues.tell(key, LockQueue::onReleasing);
   }
 
   /**
@@ -309,7 +378,7 @@ public final class CommandCalls {
    * One running call. It holds its share of the node's memory budget until it is answered, or until
    * a large answer has been sent.
    */
-  private final class Call<R> extends ShardHost {
+  private class Call<R> extends ShardHost {
     private final Command command;
     private final Share share;
     private final Caller<R> caller;
@@ -319,6 +388,10 @@ public final class CommandCalls {
     private long heldValueBytes;
 
     Call(Command command, long bytes, Caller<R> caller, BiConsumer<Call<R>, Answer> respond) {
+      this(command, new Share(callContext.admission(), bytes), caller, respond);
+    }
+
+    Call(Command command, Share share, Caller<R> caller, BiConsumer<Call<R>, Answer> respond) {
       super(
           decidingShard(command),
           callContext.shards(),
@@ -326,7 +399,7 @@ public final class CommandCalls {
           callContext.lanes().current(),
           caller.trace());
       this.command = command;
-      share = new Share(callContext.admission(), bytes);
+      this.share = share;
       this.caller = caller;
       this.respond = respond;
     }
@@ -350,16 +423,6 @@ public final class CommandCalls {
       CommandPhase whole =
           new CommandPhase.Whole(CommandCodec.writeId(WriteId.getDefaultInstance()));
       new CommandRun(this, get, whole, limits, onRead).begin();
-    }
-
-    /** Runs a put that has waited in {@link WaitingPuts}. May be called from any thread. */
-    void runHeld(WriteId id) {
-      if (caller.isGone()) {
-        fail(FailureStatus.ofRead(Failure.CANCELLED, "The client no longer waits."));
-      } else {
-        run(id);
-      }
-      flush();
     }
 
     @Override

@@ -146,10 +146,13 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
 
   /** Answers only whether the key exists. */
   public static final class Exists extends ReadCall<ExistsResponse> {
+    private final int lockWaiters;
+
     public Exists(
         CallContext callContext,
         DiskReads diskReads,
         ExistsRequest request,
+        int lockWaiters,
         long bytes,
         Caller<ExistsResponse> caller) {
       super(
@@ -161,11 +164,16 @@ public abstract class ReadCall<R> extends PendingRead implements DiskReads.DiskR
           request.getMaxStalenessMillis(),
           bytes,
           caller);
+      this.lockWaiters = lockWaiters;
     }
 
     @Override
     ExistsResponse response(ResponseHeader header, @Nullable Value value) {
-      return ExistsResponse.newBuilder().setHeader(header).setExists(value != null).build();
+      return ExistsResponse.newBuilder()
+          .setHeader(header)
+          .setExists(value != null)
+          .setLockWaiters(lockWaiters)
+          .build();
     }
 
     @Override
