@@ -111,7 +111,7 @@ export class Lock implements AsyncDisposable {
     const { timeoutMillis } = this.#calls;
     let inTime = performance.now();
     const deadline = inTime + waitMillis;
-    for (let ticket = toLong(0); !this.signal.aborted; ) {
+    for (let ticket = toLong(0); !this.signal.aborted;) {
       const sent = performance.now();
       const millis = Math.min(Math.ceil(deadline - sent), MAX_WAIT_MILLIS);
       const answer = await this.#take(millis > 0 ? { millis, ticket } : undefined);
