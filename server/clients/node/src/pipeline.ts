@@ -33,6 +33,7 @@ const OUTCOMES = [undefined, 'NOT_APPLIED', 'APPLIED_BELOW_LEVEL'];
 
 // Taken now, because calls would never be sent while a program's test has faked the timers.
 const [soon, later, never] = [setImmediate, setTimeout, clearTimeout];
+const atOnce = process.nextTick.bind(process);
 
 /** What a pipeline needs of its connection. */
 export interface Link {
@@ -88,7 +89,8 @@ export class Pipeline {
   add<R>(method: Method, field: Field, data: Buffer, millis: number): Promise<R> {
     const bytes = data.length + OPERATION_BYTES;
     if (this.#unsentBytes + bytes > this.#link.pipelineMessageBytes) this.#flush();
-    if (this.#unsentBytes === 0) soon(this.#flush);
+    // While the node has nothing to do, waiting for more requests would only add latency.
+    if (this.#unsentBytes === 0) (this.#waiting.size === 0 ? atOnce : soon)(this.#flush);
     this.#unsentBytes += bytes;
     this.#carriedBytes += bytes;
     const id = ++this.#lastId;
