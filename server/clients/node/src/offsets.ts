@@ -111,3 +111,14 @@ function later(a: Position | undefined, b: Position | undefined): Position | und
   if (!a || !b) return a ?? b;
   return (compareLongs(a.offset, b.offset) || compareLongs(a.epoch, b.epoch)) >= 0 ? a : b;
 }
+
+/** A key must be unchanged since its earliest scan, and the node accepts no overlaps. */
+export function earliest(scans: Seen[]): Seen[] {
+  const kept: Seen[] = [];
+  for (const scan of [...scans].sort((a, b) => compareLongs(a.offset, b.offset))) {
+    let parts = [new Range(scan.start, scan.end)].filter((part) => !part.isEmpty());
+    for (const older of kept) parts = parts.flatMap((part) => part.without(older));
+    kept.push(...parts.map((part) => seenOf(part, scan)));
+  }
+  return kept.sort((a, b) => a.start.compare(b.start));
+}

@@ -78,3 +78,16 @@ export class Range {
 }
 
 export type Bounds = Pick<Range, 'start' | 'end'>;
+
+/** Joins ranges that overlap or touch, because a transaction may depend on only a few. */
+export function merged(ranges: Range[]): Range[] {
+  const kept: Range[] = [];
+  for (const range of [...ranges].sort((a, b) => a.start.compare(b.start))) {
+    const last = kept.at(-1);
+    if (!last || !(last.has(range.start) || last.end.equals(range.start))) kept.push(range);
+    else if (last.end.length > 0 && range.has(last.end)) {
+      kept[kept.length - 1] = new Range(last.start, range.end);
+    }
+  }
+  return kept;
+}

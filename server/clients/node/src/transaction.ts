@@ -7,9 +7,8 @@ import { Background } from './background';
 import { multiGet } from './bulk';
 import type { Calls } from './calls';
 import { CairnError, required } from './errors';
-import { compareLongs, type Long, toLong } from './long';
 import type { Draft } from './messages';
-import { seenOf } from './offsets';
+import { earliest, seenOf } from './offsets';
 import type {
   Data,
   ExpiryOptions,
@@ -18,20 +17,13 @@ import type {
   TransactionScanOptions,
   TupleRange,
 } from './options';
-import { EMPTY, endOfPrefix, Range, RANGE_OPTIONS, successor } from './range';
+import { EMPTY, endOfPrefix, merged, Range, RANGE_OPTIONS, successor } from './range';
 import { scan } from './scan';
 import type { Tuple } from './tuple';
 import { Claims } from './turns';
-import type { Seen, TxnCheck, TxnWrite, Value } from './wire';
+import type { Seen, TxnCheck, Value } from './wire';
+import { applied, DELETED, sum, toWire, type Write } from './writes';
 
-/** A buffered put (bytes), increment (bigint) or delete (undefined). */
-interface Write {
-  change: Buffer | bigint | undefined;
-  ttlMillis?: Long;
-  keepExpiry?: boolean;
-}
-
-const DELETED: Write = { change: undefined };
 /** Errors that say something about the data that was read, and nothing about the store. */
 const ABOUT_DATA = ['NOT_A_NUMBER', 'NOT_TEXT', 'NOT_A_TUPLE'];
 
@@ -395,50 +387,4 @@ function partsOf(value: unknown): unknown[] {
 function isIteration(value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return false;
   return isGeneratorObject(value) || value instanceof Iterator || Symbol.asyncIterator in value;
-}
-
-/** Joins ranges that overlap or touch, because a transaction may depend on only a few. */
-function merged(ranges: Range[]): Range[] {
-  const kept: Range[] = [];
-  for (const range of [...ranges].sort((a, b) => a.start.compare(b.start))) {
-    const last = kept.at(-1);
-    if (!last || !(last.has(range.start) || last.end.equals(range.start))) kept.push(range);
-    else if (last.end.length > 0 && range.has(last.end)) {
-      kept[kept.length - 1] = new Range(last.start, range.end);
-    }
-  }
-  return kept;
-}
-
-/** A key must be unchanged since its earliest scan, and the node accepts no overlaps. */
-function earliest(scans: Seen[]): Seen[] {
-  const kept: Seen[] = [];
-  for (const scan of [...scans].sort((a, b) => compareLongs(a.offset, b.offset))) {
-    let parts = [new Range(scan.start, scan.end)].filter((part) => !part.isEmpty());
-    for (const older of kept) parts = parts.flatMap((part) => part.without(older));
-    kept.push(...parts.map((part) => seenOf(part, scan)));
-  }
-  return kept.sort((a, b) => a.start.compare(b.start));
-}
-
-function applied(write: Write | undefined, stored: Buffer | undefined): Buffer | undefined {
-  if (!write) return stored;
-  return typeof write.change === 'bigint'
-    ? Buffer.from(`${sum(stored, write.change)}`)
-    : write.change;
-}
-
-function sum(number: Write['change'], delta: bigint): bigint {
-  const text = number?.toString() ?? '0';
-  if (/^[+-]?\d{1,19}$/.test(text)) {
-    const total = BigInt(text) + delta;
-    if (BigInt.asIntN(64, total) === total) return total;
-  }
-  throw new CairnError('NOT_A_NUMBER', 'The value or the sum is not a 64-bit integer.');
-}
-
-function toWire(key: Buffer, { change, ttlMillis, keepExpiry }: Write): Draft<TxnWrite> {
-  if (change === undefined) return { delete: key };
-  if (typeof change === 'bigint') return { increment: { key, delta: toLong(change), ttlMillis } };
-  return { put: { key, value: change, ttlMillis, keepExpiry } };
 }
