@@ -1,6 +1,8 @@
+import type { Scope } from './abort';
 import { type Long } from './long';
 import type { Draft } from './messages';
-import type { CallOptions, PutOptions } from './options';
+import type { CallOptions, KeyRange, PutOptions } from './options';
+import { Tuple } from './tuple';
 import type { Condition } from './wire';
 export declare const STRONG = 1;
 export declare const EVENTUAL = 2;
@@ -14,6 +16,9 @@ export declare const MAX_TIMER_MILLIS: number;
 export type Decode<T> = (data: Buffer, lossy?: boolean) => T;
 export declare const asBytes: Decode<Buffer>;
 export declare const asText: Decode<string>;
+export declare const asTuple: Decode<Tuple>;
+/** The keys of a range that is given by a tuple are tuples. */
+export declare function keysIn<T>({ prefix, start, end }: KeyRange, usual: Decode<T>): Decode<T | Tuple>;
 /** Copies bytes, so that a retry sends the same data even if the caller reuses its buffer. */
 export declare function encode(data: unknown, name: string): Buffer;
 /** Refuses text and bytes, which are iterable too, and an object that is not iterable. */
@@ -28,9 +33,11 @@ export declare function flag(value: unknown, name: string): boolean;
 export declare function integer(value: unknown, name: string, least: number, most?: number): number;
 export declare function int64(value: unknown, name: string): bigint;
 export declare function limit(value: unknown): number;
+/** An empty key stands for the start of the scan, as it does on the wire. */
+export declare function after(given: unknown): Buffer | undefined;
 export declare function timeout(millis: unknown): number | undefined;
-/** Checks a call's options, and returns its deadline if it has a timeout of its own. */
-export declare function call<O extends CallOptions>(given: O, known: readonly (keyof O & string)[]): number | undefined;
+/** Checks a call's options. */
+export declare function call<O extends CallOptions>(given: O, known: readonly (keyof O & string)[]): Scope;
 /** Throws the reason of a signal that has aborted already. */
 export declare function signal(given: unknown): AbortSignal | undefined;
 /** Rejects 0, which means "never" on the wire. */

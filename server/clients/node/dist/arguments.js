@@ -1,6 +1,7 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.asText = exports.asBytes = exports.MAX_TIMER_MILLIS = exports.SCAN_LEVELS = exports.READ_LEVELS = exports.WRITE_LEVELS = exports.ONE_MOMENT = exports.SESSION = exports.EVENTUAL = exports.STRONG = void 0;
+exports.asTuple = exports.asText = exports.asBytes = exports.MAX_TIMER_MILLIS = exports.SCAN_LEVELS = exports.READ_LEVELS = exports.WRITE_LEVELS = exports.ONE_MOMENT = exports.SESSION = exports.EVENTUAL = exports.STRONG = void 0;
+exports.keysIn = keysIn;
 exports.encode = encode;
 exports.several = several;
 exports.keys = keys;
@@ -11,6 +12,7 @@ exports.flag = flag;
 exports.integer = integer;
 exports.int64 = int64;
 exports.limit = limit;
+exports.after = after;
 exports.timeout = timeout;
 exports.call = call;
 exports.signal = signal;
@@ -18,9 +20,11 @@ exports.ttl = ttl;
 exports.condition = condition;
 // Validates the arguments of calls, and converts them to and from their wire form. Callers in plain
 // JavaScript have no compiler to do that.
+const node_buffer_1 = require("node:buffer");
 const types_1 = require("node:util/types");
 const errors_1 = require("./errors");
 const long_1 = require("./long");
+const tuple_1 = require("./tuple");
 exports.STRONG = 1;
 exports.EVENTUAL = 2;
 exports.SESSION = 3;
@@ -31,29 +35,43 @@ exports.READ_LEVELS = [...exports.WRITE_LEVELS, 'session'];
 exports.SCAN_LEVELS = [...exports.READ_LEVELS, 'one_moment'];
 /** Node.js fires a longer timer at once. */
 exports.MAX_TIMER_MILLIS = 2 ** 31 - 1;
-const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 const asBytes = (data) => Buffer.from(data);
 exports.asBytes = asBytes;
 const asText = (data, lossy) => {
-    try {
-        return lossy ? data.toString() : utf8.decode(data);
-    }
-    catch {
-        throw new errors_1.CairnError('NOT_TEXT', 'A key or value is not UTF-8: use client.binary.');
-    }
+    const text = data.toString();
+    // Invalid bytes become replacement characters, so other text needs no check.
+    if (lossy || !text.includes('\ufffd') || (0, node_buffer_1.isUtf8)(data))
+        return text;
+    throw new errors_1.CairnError('NOT_TEXT', 'A key or value is not UTF-8: use client.binary.');
 };
 exports.asText = asText;
+const asTuple = (data, lossy) => {
+    try {
+        return lossy ? tuple_1.Tuple.leading(data) : tuple_1.Tuple.unpack(data);
+    }
+    catch {
+        throw new errors_1.CairnError('NOT_A_TUPLE', 'A key is not a tuple: give the range as text or bytes.');
+    }
+};
+exports.asTuple = asTuple;
+/** The keys of a range that is given by a tuple are tuples. */
+function keysIn({ prefix, start, end }, usual) {
+    return [prefix, start, end].some((bound) => bound instanceof tuple_1.Tuple) ? exports.asTuple : usual;
+}
 /** Copies bytes, so that a retry sends the same data even if the caller reuses its buffer. */
 function encode(data, name) {
+    if (typeof data === 'string') {
+        // Different keys would otherwise be stored as the same replacement character.
+        if (!data.isWellFormed())
+            throw new TypeError(`${name} has half a surrogate pair`);
+        return Buffer.from(data);
+    }
     if ((0, types_1.isUint8Array)(data))
         return Buffer.from(data);
-    if (typeof data !== 'string') {
-        throw new TypeError(`${name} must be a string or a Uint8Array, not ${typeof data}`);
-    }
-    // Different keys would otherwise be stored as the same replacement character.
-    if (!data.isWellFormed())
-        throw new TypeError(`${name} has half a surrogate pair`);
-    return Buffer.from(data);
+    if (data instanceof tuple_1.Tuple)
+        return data.pack();
+    const given = Array.isArray(data) ? 'an array' : typeof data;
+    throw new TypeError(`${name} must be a string, a Uint8Array or a Tuple, not ${given}`);
 }
 /** Refuses text and bytes, which are iterable too, and an object that is not iterable. */
 function several(given, expected) {
@@ -115,14 +133,19 @@ function int64(value, name) {
 function limit(value) {
     return value === undefined ? Infinity : integer(value, 'limit', 0);
 }
+/** An empty key stands for the start of the scan, as it does on the wire. */
+function after(given) {
+    const key = given === undefined ? undefined : encode(given, 'after');
+    return key?.length ? key : undefined;
+}
 function timeout(millis) {
     return millis === undefined ? undefined : integer(millis, 'timeoutMillis', 1, exports.MAX_TIMER_MILLIS);
 }
-/** Checks a call's options, and returns its deadline if it has a timeout of its own. */
+/** Checks a call's options. */
 function call(given, known) {
     options(given, known);
     const millis = timeout(given.timeoutMillis);
-    return millis && performance.now() + millis;
+    return { deadline: millis && performance.now() + millis, signal: signal(given.signal) };
 }
 /** Throws the reason of a signal that has aborted already. */
 function signal(given) {

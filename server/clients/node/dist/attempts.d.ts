@@ -14,7 +14,10 @@ export declare class Attempts {
     get leftMillis(): number;
     /** The time for the next attempt. */
     get timeoutMillis(): number;
+    /** Returns the connection for the next attempt, or undefined if it needs `connect`. */
+    connected(): Connection | undefined;
     connect(): Promise<Connection>;
+    requireWanted(): void;
     /** Restarts the deadline, after a stream has delivered something. */
     onProgress(): void;
     /** Pauses before the next attempt, or throws the error of the whole call. */

@@ -62,11 +62,21 @@ class Attempts {
         const most = this.#connection?.wasServing === false ? FIRST_ATTEMPT_MILLIS : Infinity;
         return Math.min(this.#attemptMillis, most, this.leftMillis);
     }
+    /** Returns the connection for the next attempt, or undefined if it needs `connect`. */
+    connected() {
+        if (this.#failed || this.#route.cluster.closed)
+            return undefined;
+        this.requireWanted();
+        return (this.#connection = this.#route.current());
+    }
     async connect() {
         this.#connection = await this.#route.connect(this.timeoutMillis, this.#failed);
+        this.requireWanted();
+        return this.#connection;
+    }
+    requireWanted() {
         if (this.#signal?.aborted)
             throw new errors_1.CairnError('CANCELLED', 'The call was cancelled.');
-        return this.#connection;
     }
     /** Restarts the deadline, after a stream has delivered something. */
     onProgress() {

@@ -30,8 +30,9 @@ class RetryBudget {
         return this.#tenths > RETRY_TENTHS;
     }
     get isSpent() {
-        const isQuiet = performance.now() - this.#refusedAt > QUIET_IF_SPENT_MILLIS;
-        return this.#tenths <= RETRY_TENTHS && !isQuiet;
+        if (this.#tenths > RETRY_TENTHS)
+            return false;
+        return performance.now() - this.#refusedAt <= QUIET_IF_SPENT_MILLIS;
     }
     onFailure() {
         this.#tenths = Math.max(0, this.#tenths - 10);

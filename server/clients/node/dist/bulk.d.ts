@@ -1,8 +1,13 @@
+import type { Scope } from './abort';
 import type { Calls } from './calls';
 import type { Long } from './long';
 import type { Entries } from './options';
 import type { Value } from './wire';
-export declare function multiGet(calls: Calls, keys: Buffer[], consistency: number, deadline?: number): Promise<(Value | null)[]>;
+/**
+ * The size of a response is not known before, and a node refuses one that is too large only after
+ * reading it. So the keys go in parts that would fit if their values were like the recent ones.
+ */
+export declare function multiGet(calls: Calls, keys: Buffer[], consistency: number, scope: Scope): Promise<(Value | null)[]>;
 /**
  * One call of `putAll`. It reads a round of entries, writes them all, and only then reads on, which
  * bounds its memory and keeps the writes of a key in order. A batch is a transaction within one
@@ -16,10 +21,10 @@ export declare class BulkWrite {
         ttlMillis?: Long;
         keepExpiry: boolean;
     };
-    readonly deadline?: number | undefined;
+    readonly scope: Scope;
     constructor(calls: Calls, consistency: number, expiry: {
         ttlMillis?: Long;
         keepExpiry: boolean;
-    }, deadline?: number | undefined);
+    }, scope: Scope);
     run(entries: Entries): Promise<void>;
 }

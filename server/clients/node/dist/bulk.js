@@ -2,41 +2,63 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.BulkWrite = void 0;
 exports.multiGet = multiGet;
-// Reads and writes any number of keys, in requests that stay within the nodes' limits.
 const arguments_1 = require("./arguments");
 const attempts_1 = require("./attempts");
 const errors_1 = require("./errors");
 const TOO_LARGE = ['TOO_MANY_KEYS', 'ANSWER_TOO_LARGE', 'VALUE_TOO_LARGE'];
+const PART_BYTES = 1 << 20;
+const PARTS_AT_ONCE = 4;
 const ROUND_ENTRIES = 4096;
 const ROUND_BYTES = 4 << 20;
 const BATCH_ENTRIES = 500;
 const BATCH_BYTES = 256 << 10;
 /** The approximate cost of an entry besides its key and value. */
 const ENTRY_BYTES = 100;
-async function multiGet(calls, keys, consistency, deadline) {
+/**
+ * The size of a response is not known before, and a node refuses one that is too large only after
+ * reading it. So the keys go in parts that would fit if their values were like the recent ones.
+ */
+async function multiGet(calls, keys, consistency, scope) {
     if (keys.length === 0)
         return [];
-    const { maxKeysPerRequest, maxMessageBytes } = await calls.limits(deadline);
-    const found = [];
-    // The size of a response is not known before, so the number of keys adapts to it.
-    for (let count = maxKeysPerRequest; found.length < keys.length;) {
-        const part = keys.slice(found.length, found.length + count);
-        try {
-            let bytes = 0;
-            for (const { value } of await calls.readMany(part, consistency, deadline)) {
-                found.push(value);
-                bytes += value?.data.length ?? 0;
+    const { maxKeysPerRequest, maxMessageBytes } = await calls.limits(scope);
+    const partBytes = Math.min(PART_BYTES, maxMessageBytes / 4);
+    const found = new Array(keys.length);
+    let hasFailed = false;
+    /** Reads the keys at these positions, in parts of at most `most` keys. */
+    async function readAll(next, end, most, readers) {
+        const reader = async () => {
+            while (next < end && !hasFailed) {
+                const from = next;
+                next = Math.min(end, from + Math.min(most, Math.ceil(partBytes / calls.bytesPerKey)));
+                await readPart(from, next);
             }
-            if (bytes < maxMessageBytes / 4)
-                count = Math.min(2 * count, maxKeysPerRequest);
+        };
+        const running = [];
+        while (running.length < readers && next < end && !hasFailed)
+            running.push(reader());
+        await Promise.all(running);
+    }
+    async function readPart(from, to) {
+        try {
+            const values = await calls.readMany(keys.slice(from, to), consistency, scope);
+            let bytes = 0;
+            for (let at = from; at < to; at++) {
+                const { value } = (0, errors_1.required)(values[at - from]);
+                found[at] = value;
+                bytes += (0, errors_1.required)(keys[at]).length + (value?.data.length ?? 0);
+            }
+            calls.bytesPerKey = Math.max(bytes / (to - from), calls.bytesPerKey / 2);
         }
         catch (error) {
-            (0, errors_1.requireFailure)(error);
-            if (part.length === 1 || !TOO_LARGE.includes(error.reason))
+            if (to - from === 1 || !(error instanceof errors_1.CairnError) || !TOO_LARGE.includes(error.reason)) {
+                hasFailed = true;
                 throw error;
-            count = Math.ceil(part.length / 2);
+            }
+            await readAll(from, to, Math.ceil((to - from) / 4), 1);
         }
     }
+    await readAll(0, keys.length, maxKeysPerRequest, PARTS_AT_ONCE);
     return found;
 }
 /**
@@ -48,32 +70,29 @@ class BulkWrite {
     calls;
     consistency;
     expiry;
-    deadline;
+    scope;
     #failures = [];
     #entriesRead = 0;
-    constructor(calls, consistency, expiry, deadline) {
+    #roundBytes = 0;
+    constructor(calls, consistency, expiry, scope) {
         this.calls = calls;
         this.consistency = consistency;
         this.expiry = expiry;
-        this.deadline = deadline;
+        this.scope = scope;
     }
     async run(entries) {
         const round = new Map();
-        let bytes = 0;
         try {
-            for await (const pair of entries) {
-                if (!Array.isArray(pair) || pair.length !== 2) {
-                    throw new TypeError('each entry must be an array of a key and a value');
-                }
-                const [key, value] = [(0, arguments_1.encode)(pair[0], 'key'), (0, arguments_1.encode)(pair[1], 'value')];
-                const id = key.toString('latin1');
-                const entry = { key, value, position: this.#entriesRead++, replaced: round.get(id) };
-                round.set(id, entry);
-                bytes += bytesOf(entry);
-                if (this.#entriesRead % ROUND_ENTRIES === 0 || bytes >= ROUND_BYTES) {
-                    await this.#writeRound(round);
-                    bytes = 0;
-                }
+            // An await for each entry would cost more than all else that is done with it.
+            if (Symbol.asyncIterator in entries) {
+                for await (const pair of entries)
+                    if (this.#add(pair, round))
+                        await this.#writeRound(round);
+            }
+            else {
+                for (const pair of entries)
+                    if (this.#add(pair, round))
+                        await this.#writeRound(round);
             }
         }
         finally {
@@ -82,11 +101,28 @@ class BulkWrite {
                 await this.#writeRound(round);
         }
     }
+    /** Returns true if the round is full. */
+    #add(pair, round) {
+        this.scope.signal?.throwIfAborted();
+        if (!Array.isArray(pair) || pair.length !== 2) {
+            throw new TypeError('each entry must be an array of a key and a value');
+        }
+        const key = (0, arguments_1.encode)(pair[0], 'key');
+        const value = (0, arguments_1.encode)(pair[1], 'value');
+        // ASCII text is its own id.
+        const isAscii = typeof pair[0] === 'string' && pair[0].length === key.length;
+        const id = isAscii ? pair[0] : key.toString('latin1');
+        const entry = { key, value, position: this.#entriesRead++, replaced: round.get(id) };
+        round.set(id, entry);
+        this.#roundBytes += bytesOf(entry);
+        return this.#entriesRead % ROUND_ENTRIES === 0 || this.#roundBytes >= ROUND_BYTES;
+    }
     async #writeRound(round) {
         const entries = [...round.values()];
         round.clear();
+        this.#roundBytes = 0;
         try {
-            const batches = this.#cut(entries, await this.calls.limits(this.deadline));
+            const batches = this.#cut(entries, await this.calls.limits(this.scope));
             await Promise.all(batches.map((batch) => this.#write(batch)));
         }
         catch (error) {
@@ -115,14 +151,15 @@ class BulkWrite {
         return batches;
     }
     async #write(batch) {
-        const { calls, consistency, deadline } = this;
-        const puts = batch.map(({ key, value }) => ({ key, value, ...this.expiry }));
+        const { calls, consistency, scope } = this;
+        const { ttlMillis, keepExpiry } = this.expiry;
+        const puts = batch.map(({ key, value }) => ({ key, value, ttlMillis, keepExpiry }));
         const only = puts.length === 1 && puts[0];
         try {
             if (only)
-                await calls.write('Put', { ...only, consistency }, deadline);
+                await calls.write('Put', { ...only, consistency }, scope);
             else
-                await calls.commit({ writes: puts.map((put) => ({ put })) }, deadline);
+                await calls.commit({ writes: puts.map((put) => ({ put })) }, scope);
         }
         catch (error) {
             const [first] = batch;

@@ -2,6 +2,7 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.Calls = void 0;
 const node_crypto_1 = require("node:crypto");
+const abort_1 = require("./abort");
 const arguments_1 = require("./arguments");
 const attempts_1 = require("./attempts");
 const budget_1 = require("./budget");
@@ -9,13 +10,16 @@ const errors_1 = require("./errors");
 const long_1 = require("./long");
 const range_1 = require("./range");
 const window_1 = require("./window");
-/**
- * Reads, idempotent writes and resuming scans, in terms of wire messages. A deadline is a time of
- * `performance.now`. A call without one has the client's timeout.
- */
+const MAX_CALLS = 512;
+/** Responses are assumed to be large at first, so that a first burst cannot ask for gigabytes. */
+const FIRST_RESPONSE_BYTES = 128 << 10;
+/** Reads and idempotent writes, in terms of wire messages. */
 class Calls {
     nodes;
     timeoutMillis;
+    turns = new Map();
+    /** The bytes for each key that multi-gets expect. It rises at once, and falls slowly. */
+    bytesPerKey = 0;
     #clientId = (0, long_1.toLong)((0, node_crypto_1.randomBytes)(8).readBigUInt64BE() | 1n);
     // By consistency level. In an outage one kind of call may hang while the others still work.
     #reads = [];
@@ -27,54 +31,66 @@ class Calls {
         this.timeoutMillis = timeoutMillis;
     }
     /** Connects if the client has never done so, which also tells it the shards. */
-    async limits(deadline, signal) {
-        const attempts = this.#attempts(this.#leftMillis(deadline), undefined, signal);
+    async limits({ deadline, signal } = {}) {
+        if (this.nodes.limits)
+            return this.nodes.limits;
+        const attempts = this.attempts(this.leftMillis(deadline), undefined, signal);
         while (!this.nodes.limits) {
             try {
-                await attempts.connect();
+                await (0, abort_1.unlessAborted)(attempts.connect(), signal);
             }
             catch (error) {
+                signal?.throwIfAborted();
                 (0, errors_1.requireFailure)(error);
-                await attempts.onFailure(error);
+                await (0, abort_1.unlessAborted)(attempts.onFailure(error), signal);
             }
         }
         return this.nodes.limits;
     }
-    #attempts(timeoutMillis, budget, signal) {
+    attempts(timeoutMillis, budget, signal) {
         this.nodes.maybeRefresh();
         return new attempts_1.Attempts(this.nodes.route, timeoutMillis, budget, signal);
     }
-    #leftMillis(deadline) {
+    leftMillis(deadline) {
         return deadline === undefined ? this.timeoutMillis : Math.max(0, deadline - performance.now());
     }
     #window(windows, consistency = arguments_1.STRONG) {
-        return (windows[consistency] ??= new window_1.Window(this.timeoutMillis));
+        return (windows[consistency] ??= new window_1.Window(this.timeoutMillis, MAX_CALLS, FIRST_RESPONSE_BYTES));
     }
-    async read(method, key, consistency, deadline) {
+    async read(method, key, consistency, scope = {}) {
         const { offsets } = this.nodes;
         const seen = consistency === arguments_1.SESSION ? offsets.forSession(new range_1.Range(key, (0, range_1.successor)(key))) : [];
         const request = { key, consistency, seen };
-        const answer = await this.#repeat(method, request, consistency, deadline);
+        const answer = await this.#repeat(method, request, consistency, scope);
         offsets.onResponse(key, answer.header, consistency === arguments_1.STRONG);
         return answer;
     }
-    async readMany(keys, consistency, deadline) {
+    async readMany(keys, consistency, scope = {}) {
         const { offsets } = this.nodes;
         const seen = consistency === arguments_1.SESSION ? offsets.forSessionOfKeys(keys) : [];
         const request = { keys, consistency, seen };
-        const answer = await this.#repeat('MultiGet', request, consistency, deadline);
+        const answer = await this.#repeat('MultiGet', request, consistency, scope);
         for (const read of answer.seen)
             offsets.onRange(read, read);
         (0, errors_1.required)(answer.values[keys.length - 1]);
         return answer.values;
     }
-    #repeat(method, request, consistency, deadline) {
-        return this.#window(this.#reads, consistency).run(0, deadline, async (leftMillis) => {
-            const attempts = this.#attempts(leftMillis, this.#budget);
+    async readPage(request, scope) {
+        const { offsets } = this.nodes;
+        if (request.consistency === arguments_1.SESSION)
+            request.seen = offsets.forSession(request.range);
+        const answer = await this.#repeat('Page', request, request.consistency, scope);
+        if (answer.read)
+            offsets.onRange(answer.read, (0, errors_1.required)(answer.header));
+        return answer;
+    }
+    #repeat(method, request, consistency, scope = {}) {
+        const read = this.#window(this.#reads, consistency).run(0, scope, async (leftMillis) => {
+            const attempts = this.attempts(leftMillis, this.#budget, scope.signal);
             attempts.allowForOverload(false);
             for (;;) {
                 try {
-                    const connection = await attempts.connect();
+                    const connection = attempts.connected() ?? (await attempts.connect());
                     const answer = await connection.call(method, request, attempts.timeoutMillis);
                     this.#budget.onSuccess();
                     return answer;
@@ -85,27 +101,30 @@ class Calls {
                 }
             }
         });
+        return (0, abort_1.unlessAborted)(read, scope.signal);
     }
-    write(method, request, deadline) {
+    write(method, request, scope = {}) {
         const window = this.#window(this.#writes, request.consistency);
-        return window.run(request.value?.length ?? 0, deadline, (leftMillis) => this.#write(method, request, this.#attempts(leftMillis, this.#budget)));
+        const write = window.run(request.value?.length ?? 0, scope, (leftMillis) => this.#write(method, request, this.attempts(leftMillis, this.#budget, scope.signal)));
+        return (0, abort_1.writeUnlessAborted)(write, scope.signal);
     }
     /** Bypasses the queue and the retry budget, so that a busy client keeps its locks. */
     writeNow(method, request, timeoutMillis, signal) {
-        return this.#write(method, request, this.#attempts(timeoutMillis, undefined, signal));
+        return this.#write(method, request, this.attempts(timeoutMillis, undefined, signal));
     }
     async #write(method, request, attempts) {
         const answer = await this.#applyOnce(method, request.key, request, attempts);
         this.nodes.offsets.onResponse(request.key, answer.header, true);
         return answer;
     }
-    async commit(request, deadline) {
+    async commit(request, scope = {}) {
         const { writes = [] } = request;
+        const { signal } = scope;
         const bytes = writes.reduce((sum, write) => sum + (write.put?.value?.length ?? 0), 0);
-        const apply = (millis) => this.#applyOnce('Txn', decidingKey(request), request, this.#attempts(millis, this.#budget));
+        const apply = (millis) => this.#applyOnce('Txn', decidingKey(request), request, this.attempts(millis, this.#budget, signal));
         const answer = await (writes.length > 0
-            ? this.#window(this.#writes).run(bytes, deadline, apply)
-            : this.#repeat('Txn', request, arguments_1.STRONG, deadline));
+            ? (0, abort_1.writeUnlessAborted)(this.#window(this.#writes).run(bytes, scope, apply), signal)
+            : this.#repeat('Txn', request, arguments_1.STRONG, scope));
         for (const seen of answer.seen)
             this.nodes.offsets.onRange(seen, seen);
         return answer;
@@ -122,7 +141,7 @@ class Calls {
         for (;;) {
             let sent = false;
             try {
-                const connection = await attempts.connect();
+                const connection = attempts.connected() ?? (await attempts.connect());
                 if (attempts.maybeApplied) {
                     attempt++;
                 }
@@ -132,6 +151,7 @@ class Calls {
                     seenOffset ??= await this.#fetchOffset(connection, key, level, attempts.timeoutMillis);
                 }
                 request.writeId = { clientId: this.#clientId, sequence, seenOffset, attempt };
+                attempts.requireWanted();
                 sent = true;
                 const answer = await connection.call(method, request, attempts.timeoutMillis);
                 this.#budget.onSuccess();
@@ -151,10 +171,10 @@ class Calls {
         return (0, errors_1.required)(header).offset;
     }
     /** Prefers a transaction, because Clear has no write id. */
-    async clear(range, consistency, deadline) {
+    async clear(range, consistency, scope = {}) {
         if (consistency === arguments_1.STRONG) {
             try {
-                await this.commit({ writes: [{ clear: range }] }, deadline);
+                await this.commit({ writes: [{ clear: range }] }, scope);
                 return;
             }
             catch (error) {
@@ -164,17 +184,20 @@ class Calls {
                     throw error;
             }
         }
-        const answer = await this.#clearWithoutId(range, consistency, deadline);
+        const cleared = this.#clearWithoutId(range, consistency, scope);
+        const answer = await (0, abort_1.writeUnlessAborted)(cleared, scope.signal);
         for (const seen of answer.seen)
             this.nodes.offsets.onRange(seen, seen);
     }
-    async #clearWithoutId(range, consistency, deadline) {
-        for (const attempts = this.#attempts(this.#leftMillis(deadline), this.#budget);;) {
+    async #clearWithoutId(range, consistency, scope = {}) {
+        const attempts = this.attempts(this.leftMillis(scope.deadline), this.#budget, scope.signal);
+        for (;;) {
             let sent = false;
             try {
                 const connection = await attempts.connect();
                 // Finds a dead node before the outcome is in doubt.
                 await this.#fetchOffset(connection, range.start, arguments_1.EVENTUAL, attempts.timeoutMillis);
+                attempts.requireWanted();
                 sent = true;
                 return await connection.call('Clear', { range, consistency }, attempts.leftMillis);
             }
@@ -185,51 +208,8 @@ class Calls {
             }
         }
     }
-    async *scan(method, { range, reverse, limit, consistency, timeoutMillis, deadline }) {
-        if (limit === 0 || range.isEmpty())
-            return;
-        const { offsets } = this.nodes;
-        const seen = consistency === arguments_1.SESSION ? offsets.forSession(range) : [];
-        let after;
-        for (const attempts = this.#attempts(timeoutMillis ?? this.#leftMillis(deadline));;) {
-            let stream;
-            try {
-                const left = limit === Infinity ? undefined : (0, long_1.toLong)(limit);
-                const request = { range, reverse, consistency, seen, after, limit: left };
-                stream = (await attempts.connect()).stream(method, request);
-                for (let chunk; (chunk = await stream.read(attempts.timeoutMillis));) {
-                    if (chunk.read)
-                        offsets.onRange(chunk.read, (0, errors_1.required)(chunk.header));
-                    yield chunk;
-                    const found = keysOf(chunk);
-                    if (found.length === 0)
-                        continue;
-                    after = found.at(-1);
-                    limit -= found.length;
-                    if (limit === 0 && consistency !== arguments_1.ONE_MOMENT)
-                        return;
-                    if (deadline === undefined)
-                        attempts.onProgress();
-                }
-                return;
-            }
-            catch (error) {
-                (0, errors_1.requireFailure)(error);
-                if (consistency === arguments_1.ONE_MOMENT && after && attempts_1.TRANSIENT.includes(error.reason)) {
-                    throw new errors_1.CairnError('MOMENT_LOST', `Scan again. ${error.message}`);
-                }
-                await attempts.onFailure(error);
-            }
-            finally {
-                stream?.close();
-            }
-        }
-    }
 }
 exports.Calls = Calls;
-function keysOf(chunk) {
-    return 'keys' in chunk ? chunk.keys : chunk.entries.map((entry) => entry.key);
-}
 /** Returns the key whose shard deduplicates the transaction, as TxnKeys.java defines it. */
 function decidingKey({ checks, writes }) {
     const first = writes?.[0];

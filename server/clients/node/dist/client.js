@@ -35,6 +35,7 @@ var __importStar = (this && this.__importStar) || (function () {
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.Client = void 0;
 exports.connect = connect;
+const abort_1 = require("./abort");
 const check = __importStar(require("./arguments"));
 const arguments_1 = require("./arguments");
 const bulk_1 = require("./bulk");
@@ -44,8 +45,10 @@ const lock_1 = require("./lock");
 const long_1 = require("./long");
 const nodes_1 = require("./nodes");
 const range_1 = require("./range");
+const scan_1 = require("./scan");
 const settings_1 = require("./settings");
 const transaction_1 = require("./transaction");
+const tuple_1 = require("./tuple");
 const watch_1 = require("./watch");
 const CREDENTIALS = [
     'tlsCa',
@@ -55,11 +58,14 @@ const CREDENTIALS = [
     'tokenFile',
     'insecure',
 ];
-const LEVEL_OPTIONS = ['level', 'timeoutMillis'];
-const CONDITION_OPTIONS = ['ifVersion', 'ifValue', 'timeoutMillis'];
+const CALL_OPTIONS = ['timeoutMillis', 'signal'];
+const LEVEL_OPTIONS = ['level', ...CALL_OPTIONS];
+const CONDITION_OPTIONS = ['ifVersion', 'ifValue', ...CALL_OPTIONS];
 const DELETE_OPTIONS = [...CONDITION_OPTIONS, 'ifPresent', 'level'];
 const PUT_OPTIONS = ['ttlMillis', 'keepExpiry', 'ifAbsent', ...DELETE_OPTIONS];
-const WATCH_OPTIONS = [...range_1.RANGE_OPTIONS, 'snapshot', 'cursor', 'timeoutMillis', 'signal'];
+const INCREMENT_OPTIONS = ['ttlMillis', ...CALL_OPTIONS];
+const LEAST_INT64 = -(2n ** 63n);
+const WATCH_OPTIONS = [...range_1.RANGE_OPTIONS, 'snapshot', 'cursor', ...CALL_OPTIONS];
 /** Returns a client, which opens its connection with the first call. */
 function connect(options = {}) {
     check.options(options, ['endpoints', 'timeoutMillis', ...CREDENTIALS]);
@@ -91,15 +97,14 @@ class Client {
         const { value } = await this.#read('Get', (0, arguments_1.encode)(key, 'key'), options);
         return value ? this.#decode(value.data) : undefined;
     }
-    /** Like `get`, but with the version and the time to live. */
     async getEntry(key, options = {}) {
         const raw = (0, arguments_1.encode)(key, 'key');
         const { value } = await this.#read('Get', raw, options);
-        return value ? this.#entry(raw, value) : undefined;
+        return value ? this.#entry(key instanceof tuple_1.Tuple ? key : this.#decode(raw), value) : undefined;
     }
     #entry(key, value) {
         return {
-            key: this.#decode(key),
+            key,
             value: this.#decode(value.data),
             version: (0, long_1.fromLong)(value.version),
             ttlMillis: Number((0, long_1.fromLong)(value.ttlMillis)) || undefined,
@@ -109,20 +114,20 @@ class Client {
         return (await this.#read('Exists', (0, arguments_1.encode)(key, 'key'), options)).exists;
     }
     #read(method, key, options) {
-        const deadline = check.call(options, LEVEL_OPTIONS);
+        const scope = check.call(options, LEVEL_OPTIONS);
         const consistency = check.consistency(options.level, check.READ_LEVELS);
-        return this.#calls.read(method, key, consistency, deadline);
+        return this.#calls.read(method, key, consistency, scope);
     }
     /** Returns the values in the order of the keys, with undefined for a key that does not exist. */
     async multiGet(keys, options = {}) {
-        const deadline = check.call(options, LEVEL_OPTIONS);
+        const scope = check.call(options, LEVEL_OPTIONS);
         const consistency = check.consistency(options.level, check.READ_LEVELS);
-        const values = await (0, bulk_1.multiGet)(this.#calls, check.keys(keys), consistency, deadline);
+        const values = await (0, bulk_1.multiGet)(this.#calls, check.keys(keys), consistency, scope);
         return values.map((value) => (value ? this.#decode(value.data) : undefined));
     }
     /** Returns the key's new version, or undefined if the condition did not hold. */
     async put(key, value, options = {}) {
-        const deadline = check.call(options, PUT_OPTIONS);
+        const scope = check.call(options, PUT_OPTIONS);
         const request = {
             key: (0, arguments_1.encode)(key, 'key'),
             value: (0, arguments_1.encode)(value, 'value'),
@@ -131,43 +136,53 @@ class Client {
             ttlMillis: check.ttl(options.ttlMillis),
             keepExpiry: check.flag(options.keepExpiry, 'keepExpiry'),
         };
-        const answer = await this.#calls.write('Put', request, deadline);
+        const answer = await this.#calls.write('Put', request, scope);
         return answer.notMet ? undefined : (0, long_1.fromLong)(answer.version);
     }
     /** Writes many entries, but not atomically. A `PutAllError` tells which of them have failed. */
     async putAll(entries, options = {}) {
-        const deadline = check.call(options, ['ttlMillis', 'keepExpiry', ...LEVEL_OPTIONS]);
+        const scope = check.call(options, ['ttlMillis', 'keepExpiry', ...LEVEL_OPTIONS]);
         const consistency = check.consistency(options.level, check.WRITE_LEVELS);
         const expiry = {
             ttlMillis: check.ttl(options.ttlMillis),
             keepExpiry: check.flag(options.keepExpiry, 'keepExpiry'),
         };
         check.several(entries, '[key, value] pairs, such as a Map or Object.entries(object)');
-        await new bulk_1.BulkWrite(this.#calls, consistency, expiry, deadline).run(entries);
+        const write = new bulk_1.BulkWrite(this.#calls, consistency, expiry, scope).run(entries);
+        await (0, abort_1.writeUnlessAborted)(write, scope.signal);
     }
     /** Returns false if the condition did not hold. Use `ifPresent` to learn if the key existed. */
     async delete(key, options = {}) {
-        const deadline = check.call(options, DELETE_OPTIONS);
+        const scope = check.call(options, DELETE_OPTIONS);
         const request = {
             key: (0, arguments_1.encode)(key, 'key'),
             consistency: check.consistency(options.level, check.WRITE_LEVELS),
             condition: check.condition(options),
         };
-        return !(await this.#calls.write('Delete', request, deadline)).notMet;
+        return !(await this.#calls.write('Delete', request, scope)).notMet;
     }
     async increment(key, delta = 1, options = {}) {
-        const deadline = check.call(options, ['ttlMillis', 'timeoutMillis']);
-        const request = {
-            key: (0, arguments_1.encode)(key, 'key'),
-            delta: (0, long_1.toLong)(check.int64(delta, 'delta')),
-            ttlMillis: check.ttl(options.ttlMillis),
+        const scope = check.call(options, INCREMENT_OPTIONS);
+        const request = incrementOf(key, delta, options);
+        return counterOf(await this.#calls.write('Increment', request, scope), delta);
+    }
+    async tryIncrement(key, delta = 1, options = {}) {
+        const scope = check.call(options, ['min', 'max', ...INCREMENT_OPTIONS]);
+        const request = incrementOf(key, delta, options);
+        // With a bound, a node of release 0.7 refuses the call, instead of leaving out the time left.
+        const min = 'min' in options ? check.int64(options.min, 'min') : LEAST_INT64;
+        const max = 'max' in options ? check.int64(options.max, 'max') : undefined;
+        if (max !== undefined && min > max)
+            throw new RangeError('min must not be greater than max');
+        request.min = (0, long_1.toLong)(min);
+        if (max !== undefined)
+            request.max = (0, long_1.toLong)(max);
+        const answer = await this.#calls.write('Increment', request, scope);
+        return {
+            applied: !answer.notMet,
+            value: counterOf(answer, delta),
+            ttlMillis: Number((0, long_1.fromLong)(answer.ttlMillis)) || undefined,
         };
-        const sum = (0, long_1.fromLong)((await this.#calls.write('Increment', request, deadline)).value);
-        if (typeof delta === 'bigint')
-            return sum;
-        if (Number.isSafeInteger(Number(sum)))
-            return Number(sum);
-        throw new errors_1.CairnError('UNSAFE_INTEGER', `The counter is now ${sum}, which a number cannot hold: pass the delta as a bigint.`, 'APPLIED');
     }
     /** Lets the key expire after this time. Returns false if it is absent or the condition fails. */
     async setExpiry(key, ttlMillis, options = {}) {
@@ -178,58 +193,61 @@ class Client {
         return this.#setExpiry(key, 0, options);
     }
     async #setExpiry(key, ttlMillis, options) {
-        const deadline = check.call(options, CONDITION_OPTIONS);
+        const scope = check.call(options, CONDITION_OPTIONS);
         const request = {
             key: (0, arguments_1.encode)(key, 'key'),
             ttlMillis: (0, long_1.toLong)(ttlMillis),
             condition: check.condition(options),
         };
-        return !(await this.#calls.write('SetExpiry', request, deadline)).notMet;
+        return !(await this.#calls.write('SetExpiry', request, scope)).notMet;
     }
-    /** Streams the entries of a range in key order. */
     async *scan(options = {}) {
         check.atMost(1, arguments.length);
-        for await (const { entries } of this.#calls.scan('Scan', scanOf(options))) {
-            for (const { key, value } of entries)
-                yield this.#entry(key, (0, errors_1.required)(value));
+        const wanted = scanOf(options, false);
+        const decodeKey = check.keysIn(options, this.#decode);
+        for await (const { entries } of (0, scan_1.scan)(this.#calls, wanted)) {
+            for (const { key, value } of entries) {
+                wanted.signal?.throwIfAborted();
+                yield this.#entry(decodeKey(key), (0, errors_1.required)(value));
+            }
         }
     }
-    /** Like `scan`, but transfers only the keys. */
     async *keys(options = {}) {
         check.atMost(1, arguments.length);
-        for await (const { keys } of this.#calls.scan('Keys', scanOf(options))) {
-            for (const key of keys)
-                yield this.#decode(key);
+        const wanted = scanOf(options, true);
+        const decodeKey = check.keysIn(options, this.#decode);
+        for await (const { entries } of (0, scan_1.scan)(this.#calls, wanted)) {
+            for (const { key } of entries) {
+                wanted.signal?.throwIfAborted();
+                yield decodeKey(key);
+            }
         }
     }
     /** Deletes the keys with a prefix, or from `start` up to but excluding `end`. */
     async clear(options) {
         check.atMost(1, arguments.length);
-        const deadline = check.call(options, [...range_1.RANGE_OPTIONS, ...LEVEL_OPTIONS]);
-        const range = range_1.Range.of(options);
+        const scope = check.call(options, [...range_1.RANGE_OPTIONS, ...LEVEL_OPTIONS]);
+        const range = range_1.Range.toClear(options);
         const consistency = check.consistency(options.level, check.WRITE_LEVELS);
-        if (!options.prefix?.length && !(options.start?.length && options.end?.length)) {
-            throw new TypeError('clear needs a prefix, or a start and an end; see also clearAll');
-        }
         if (!range.isEmpty())
-            await this.#calls.clear(range, consistency, deadline);
+            await this.#calls.clear(range, consistency, scope);
     }
     /** Deletes every key of the cluster. */
     async clearAll(options = {}) {
-        const deadline = check.call(options, LEVEL_OPTIONS);
+        const scope = check.call(options, LEVEL_OPTIONS);
         // Starts at the smallest valid key, because a write id needs the offset of a key.
         const all = new range_1.Range((0, range_1.successor)(range_1.EMPTY), range_1.EMPTY);
-        await this.#calls.clear(all, check.consistency(options.level, check.WRITE_LEVELS), deadline);
+        await this.#calls.clear(all, check.consistency(options.level, check.WRITE_LEVELS), scope);
     }
     /** Runs `work` as a transaction, again after each conflict, and returns its result. */
     async transact(work, options = {}) {
-        const deadline = check.call(options, ['lock', 'timeoutMillis']);
+        const scope = check.call(options, ['lock', ...CALL_OPTIONS]);
         if (options instanceof lock_1.Lock || ('lock' in options && !(options.lock instanceof lock_1.Lock))) {
             throw new TypeError('expected { lock }, with the awaited result of client.lock');
         }
-        return transaction_1.Transaction.run(this.#calls, this.#decode, work, options.lock?.ownership, deadline);
+        return transaction_1.Transaction.run(this.#calls, this.#decode, work, options.lock?.ownership, scope);
     }
-    /** Waits for a lock. Release it in a `finally` block. */
+    /** Waits for a lock. Declare it with `await using`, or release it in a `finally` block. */
     async lock(name, options = {}) {
         check.options(options, ['ttlMillis', 'waitMillis', 'signal']);
         check.atMost(2, arguments.length);
@@ -239,28 +257,50 @@ class Client {
         await lock.acquire(check.integer(waitMillis, 'waitMillis', 0), check.signal(options.signal));
         return lock;
     }
-    /** Returns a watch that has begun, so it misses no later change. */
     async watch(options = {}) {
         check.atMost(1, arguments.length);
-        const deadline = check.call(options, WATCH_OPTIONS);
+        const { deadline, signal } = check.call(options, WATCH_OPTIONS);
         const request = { ranges: [range_1.Range.of(options)] };
         if (options.cursor !== undefined)
             request.cursor = (0, arguments_1.encode)(options.cursor, 'cursor');
         else if (check.flag(options.snapshot, 'snapshot'))
             request.snapshot = true;
-        return watch_1.Watch.begin(this.#calls, request, this.#decode, deadline, check.signal(options.signal));
+        const decodeKey = check.keysIn(options, this.#decode);
+        return watch_1.Watch.begin(this.#calls, request, this.#decode, deadline, signal, decodeKey);
     }
     /** Releases the locks, ends the watches, and fails the calls in flight. */
     async close() {
         await Promise.all([...this.#openLocks].map((lock) => lock.close()));
         this.#calls.nodes.close();
     }
+    [Symbol.asyncDispose]() {
+        return this.close();
+    }
 }
 exports.Client = Client;
-function scanOf(options) {
-    check.options(options, [...range_1.RANGE_OPTIONS, 'limit', 'reverse', ...LEVEL_OPTIONS]);
+function incrementOf(key, delta, options) {
+    return {
+        key: (0, arguments_1.encode)(key, 'key'),
+        delta: (0, long_1.toLong)(check.int64(delta, 'delta')),
+        ttlMillis: check.ttl(options.ttlMillis),
+    };
+}
+/** Returns the counter's value, in the type of the delta. */
+function counterOf({ value, notMet }, delta) {
+    const exact = (0, long_1.fromLong)(value);
+    if (typeof delta === 'bigint')
+        return exact;
+    if (Number.isSafeInteger(Number(exact)))
+        return Number(exact);
+    throw new errors_1.CairnError('UNSAFE_INTEGER', `The counter is now ${exact}, which a number cannot hold: pass the delta as a bigint.`, notMet ? 'NOT_APPLIED' : 'APPLIED');
+}
+function scanOf(options, keysOnly) {
+    check.options(options, [...range_1.RANGE_OPTIONS, 'after', 'limit', 'reverse', ...LEVEL_OPTIONS]);
     return {
         range: range_1.Range.of(options),
+        after: check.after(options.after),
+        keysOnly,
+        signal: check.signal(options.signal),
         reverse: check.flag(options.reverse, 'reverse'),
         limit: check.limit(options.limit),
         consistency: check.consistency(options.level, check.SCAN_LEVELS),

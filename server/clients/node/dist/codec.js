@@ -1,6 +1,7 @@
 "use strict";
 Object.defineProperty(exports, "__esModule", { value: true });
-exports.serialize = serialize;
+exports.serializeRequest = serializeRequest;
+exports.parseResponse = parseResponse;
 exports.parse = parse;
 // Encodes and decodes the messages of wire.ts.
 //
@@ -20,18 +21,36 @@ for (const { ctor, fieldsArray } of types.nestedArray) {
             defaults[name] = Buffer.alloc(0);
     }
 }
-function serialize(type, message) {
-    const data = types.get(type).encode(message).finish();
+/** The types of each call. A name that is put together would have to be hashed in every call. */
+const calls = new Map();
+function typesOf(method) {
+    let found = calls.get(method);
+    if (!found) {
+        const [request, response] = [`${method}Request`, `${method}Response`];
+        found = { request: types.lookupType(request), response: types.lookupType(response) };
+        calls.set(method, found);
+    }
+    return found;
+}
+function serializeRequest(method, request) {
+    const data = typesOf(method).request.encode(request).finish();
     return Buffer.isBuffer(data) ? data : Buffer.from(data);
+}
+function parseResponse(method, data) {
+    return typesOf(method).response.decode(new ExactReader(data));
 }
 function parse(type, data) {
     return types.get(type).decode(new ExactReader(data));
 }
+/** The last short ASCII string of each length. */
+const recentStrings = new Array(64).fill(undefined);
 class ExactReader extends light_1.Reader {
     uint64() {
         const value = { low: 0, high: 0, unsigned: true };
         for (let shift = 0; shift < 64; shift += 7) {
-            const byte = this.buf.readUInt8(this.pos++);
+            const byte = this.buf[this.pos++];
+            if (byte === undefined)
+                throw new RangeError('an integer is cut short');
             const bits = byte & 0x7f;
             if (shift < 32)
                 value.low |= bits << shift;
@@ -56,6 +75,22 @@ class ExactReader extends light_1.Reader {
         return this.buf.subarray(this.pos - length, this.pos);
     }
     string() {
-        return this.bytes().toString();
+        const length = this.uint32();
+        const start = this.pos;
+        this.skip(length);
+        // Each response names the cluster and the node, and comparing costs less than decoding.
+        const recent = recentStrings[length];
+        let same = 0;
+        while (recent && same < length && recent.charCodeAt(same) === this.buf[start + same])
+            same++;
+        if (recent && same === length)
+            return recent;
+        const text = this.buf.toString('utf8', start, this.pos);
+        if (length < 64 && /^[ -~]*$/.test(text))
+            recentStrings[length] = text;
+        return text;
+    }
+    stringVerify() {
+        return this.string();
     }
 }

@@ -36,9 +36,9 @@ Object.defineProperty(exports, "__esModule", { value: true });
 exports.Connection = void 0;
 // Single attempts of calls on one gRPC channel. Every failure leaves here as a CairnError.
 const grpc = __importStar(require("@grpc/grpc-js"));
-const batch_1 = require("./batch");
 const codec_1 = require("./codec");
 const errors_1 = require("./errors");
+const pipeline_1 = require("./pipeline");
 const OPTIONS = {
     'grpc.enable_retries': 0,
     'grpc.enable_channelz': 0,
@@ -46,29 +46,30 @@ const OPTIONS = {
     'grpc.service_config_disable_resolution': 1,
     'grpc.use_local_subchannel_pool': 1, // a new channel must not inherit a hung connection
     'grpc.max_receive_message_length': -1, // the nodes have the limits
+    'grpc-node.flow_control_window': 4 << 20, // with 64 KiB, each large value takes several round trips
 };
 const SERVICES = { Describe: 'Cluster', Watch: 'ChangeFeed' };
 const REFUSED = ['UNAUTHENTICATED', 'PERMISSION_DENIED', 'UNIMPLEMENTED'];
 const BROKEN = ['UNAVAILABLE', 'CANCELLED', 'INTERNAL', 'UNKNOWN'];
-const OUTCOMES = [undefined, 'NOT_APPLIED', 'APPLIED_BELOW_LEVEL'];
-const BATCH_FROM_CALLS = 8;
+/** A larger request gets a call of its own, so that it does not hold up those behind it. */
+const PIPELINE_MESSAGE_BYTES = 32 << 10;
 // gRPC's health check, its request { service: 'servez' } and its response { status: NOT_SERVING }.
 const HEALTH_CHECK = '/grpc.health.v1.Health/Check';
 const SERVEZ = Buffer.from('\x0a\x06servez');
 const NOT_SERVING = Buffer.of(0x08, 0x02);
 const unchanged = (bytes) => bytes;
-/** The channel to one endpoint. It keeps the process alive only while calls are in flight. */
+/** The channel to one endpoint. It keeps the process alive only while it is in use. */
 class Connection {
     endpoint;
     maxMessageBytes = 4 << 20;
+    streamBytes = pipeline_1.LEAST_STREAM_BYTES;
     /** The answer to the last health check. */
     wasServing = true;
     #client;
     #metadata;
     #inFlight = new Set();
     #onClose;
-    #calls = 0;
-    #batch;
+    #pipeline;
     #closesWhenIdle = false;
     #closed = false;
     constructor(endpoint, credentials, onClose) {
@@ -79,23 +80,32 @@ class Connection {
         this.#metadata = credentials.metadata;
         this.#metadata.set('cairn-forward', 'on'); // off by default for Pipeline
     }
-    async call(method, request, timeoutMillis) {
+    get pipelineMessageBytes() {
+        return Math.min(PIPELINE_MESSAGE_BYTES, this.maxMessageBytes);
+    }
+    /** May also throw at once. */
+    call(method, request, timeoutMillis) {
         const data = this.#serialize(method, request);
-        const busy = ++this.#calls >= BATCH_FROM_CALLS;
-        const field = busy && data.length <= batch_1.MAX_REQUEST_BYTES && batch_1.FIELDS[method];
-        try {
-            const answer = field
-                ? this.#callInBatch(field, data, timeoutMillis)
-                : this.#callAlone(pathOf(method), data, timeoutMillis);
-            return this.#parse(method, await answer);
+        const field = pipeline_1.FIELDS[method];
+        if (field && data.length + pipeline_1.OPERATION_BYTES <= this.pipelineMessageBytes) {
+            if (this.#closed || !this.#pipeline?.admits(data))
+                this.#pipeline = this.#openPipeline();
+            return this.#pipeline.add(method, field, data, timeoutMillis);
         }
-        finally {
-            this.#calls--;
-            this.#maybeClose();
-        }
+        const answer = this.#callAlone(pathOf(method), data, timeoutMillis);
+        return answer.then((response) => this.#parse(method, response));
+    }
+    #openPipeline() {
+        this.#requireOpen();
+        const call = this.#client.makeBidiStreamRequest(pathOf('Pipeline'), unchanged, unchanged, this.#metadata);
+        this.#inFlight.add(call);
+        call.on('status', () => this.#forget(call));
+        return new pipeline_1.Pipeline(call, this);
     }
     /** Asks the node what a load balancer's health check asks. Throws if it does not answer. */
     async isServing(timeoutMillis) {
+        // A proxy that balances calls takes only a new stream away from a node that is cut off.
+        this.#pipeline?.end();
         try {
             const status = await this.#callAlone(HEALTH_CHECK, SERVEZ, timeoutMillis);
             this.wasServing = !NOT_SERVING.equals(status);
@@ -108,31 +118,20 @@ class Connection {
         }
         return this.wasServing;
     }
-    async #callInBatch(field, data, timeoutMillis) {
-        if (!this.#batch?.hasRoom) {
-            this.#batch = new batch_1.Batch((request, millis) => this.stream('Pipeline', request, millis));
-        }
-        const answer = await this.#batch.add(field, data, timeoutMillis);
-        if (answer instanceof errors_1.CairnError)
-            throw answer;
-        if (answer.failure)
-            throw this.#translate(statusOf(answer.failure));
-        return answer[field];
-    }
     #callAlone(path, data, timeoutMillis) {
         return new Promise((resolve, reject) => {
             const call = this.#client.makeUnaryRequest(...this.#prepare(path, data, timeoutMillis), (error, response) => {
                 this.#forget(call);
                 if (error)
-                    reject(this.#translate(error));
+                    reject(this.translate(error));
                 else
                     resolve(response);
             });
             this.#inFlight.add(call);
         });
     }
-    stream(method, request, limitMillis = Infinity) {
-        const call = this.#client.makeServerStreamRequest(...this.#prepare(pathOf(method), this.#serialize(method, request), limitMillis));
+    stream(method, request) {
+        const call = this.#client.makeServerStreamRequest(...this.#prepare(pathOf(method), this.#serialize(method, request), Infinity));
         this.#inFlight.add(call);
         call.on('error', () => this.#forget(call)); // read reports it
         const messages = call[Symbol.asyncIterator]();
@@ -150,7 +149,7 @@ class Connection {
                 catch (error) {
                     if (silent)
                         throw new errors_1.CairnError('DEADLINE_EXCEEDED', `${this.endpoint} does not answer.`);
-                    throw this.#translate(error);
+                    throw this.translate(error);
                 }
                 finally {
                     clearTimeout(timer);
@@ -164,7 +163,7 @@ class Connection {
         };
     }
     #serialize(method, request) {
-        const data = (0, codec_1.serialize)(`${method}Request`, request);
+        const data = (0, codec_1.serializeRequest)(method, request);
         if (data.length > this.maxMessageBytes) {
             // gRPC's own refusal would not tell the outcome.
             throw new errors_1.CairnError('VALUE_TOO_LARGE', `The request has ${data.length} bytes; the limit is ${this.maxMessageBytes}.`);
@@ -173,20 +172,23 @@ class Connection {
     }
     #parse(method, data) {
         try {
-            return (0, codec_1.parse)(`${method}Response`, data);
+            return (0, codec_1.parseResponse)(method, data);
         }
         catch (error) {
-            throw this.#translate({ details: `The response is malformed: ${String(error)}` });
+            throw this.translate({ details: `The response is malformed: ${String(error)}` });
         }
     }
     /** Returns the arguments that gRPC takes for any kind of call. */
     #prepare(path, data, timeoutMillis) {
-        if (this.#closed)
-            throw new errors_1.CairnError('UNREACHABLE', `${this.endpoint} was disconnected.`);
+        this.#requireOpen();
         const deadline = Date.now() + Math.ceil(timeoutMillis);
         return [path, unchanged, unchanged, data, this.#metadata, { deadline }];
     }
-    #translate(error) {
+    #requireOpen() {
+        if (this.#closed)
+            throw new errors_1.CairnError('UNREACHABLE', `${this.endpoint} was disconnected.`);
+    }
+    translate(error) {
         const trailer = (name) => error.metadata?.get(name)[0]?.toString();
         const code = grpc.status[error.code ?? grpc.status.UNKNOWN];
         const refused = REFUSED.includes(code);
@@ -217,7 +219,7 @@ class Connection {
             return;
         // Later, because a write follows the read of its offset on the same connection.
         setImmediate(() => {
-            if (this.#calls + this.#inFlight.size === 0)
+            if (this.#inFlight.size === 0)
                 this.close();
         });
     }
@@ -234,18 +236,4 @@ class Connection {
 exports.Connection = Connection;
 function pathOf(method) {
     return `/cairn.v1.${SERVICES[method] ?? 'Kv'}/${method}`;
-}
-/** Returns the status that a separate call would have had. */
-function statusOf({ code, message, details }) {
-    const metadata = new grpc.Metadata();
-    for (const { typeUrl, value } of details) {
-        if (typeUrl.endsWith('/google.rpc.ErrorInfo')) {
-            metadata.set('cairn-reason', (0, codec_1.parse)('ErrorInfo', value).reason);
-        }
-        else if (typeUrl.endsWith('/cairn.v1.WriteFailure')) {
-            const { outcome } = (0, codec_1.parse)('WriteFailure', value);
-            metadata.set('cairn-outcome', OUTCOMES[outcome] ?? 'UNKNOWN');
-        }
-    }
-    return { code, details: message, metadata };
 }

@@ -1,8 +1,10 @@
 export { connect } from './client';
-export type { Client, Entry } from './client';
+export type { Client, Entry, IncrementResult, TupleEntry } from './client';
 export { CairnError, PutAllError } from './errors';
 export type { Outcome } from './errors';
 export type { Lock, TransactOptions } from './lock';
 export type * from './options';
 export type { Transaction } from './transaction';
-export type { Change, Watch } from './watch';
+export { Tuple } from './tuple';
+export type { TuplePart } from './tuple';
+export type { Change, TupleChange, TupleWatch, Watch } from './watch';

@@ -7,7 +7,7 @@ export interface TransactOptions extends CallOptions {
  * A held lock, which timers renew. It is stored in the same way as the locks of the Java client and
  * `cairn lock`. Not reentrant.
  */
-export declare class Lock {
+export declare class Lock implements AsyncDisposable {
     #private;
     /** The fencing token. Every later holder has a larger token. */
     get token(): bigint;
@@ -17,4 +17,6 @@ export declare class Lock {
     get signal(): AbortSignal;
     /** Releases the lock. If no node answers, the lock expires instead. May be called twice. */
     release(): Promise<void>;
+    /** Releases the lock at the end of an `await using` block. */
+    [Symbol.asyncDispose](): Promise<void>;
 }

@@ -8,7 +8,8 @@ const abort_1 = require("./abort");
 const errors_1 = require("./errors");
 const long_1 = require("./long");
 const HELD_FRACTION = 7 / 8; // of the time to live, because clocks differ in speed
-const WAIT_AT_NODE_MILLIS = 250;
+const POLL_MILLIS = 50; // at a node of release 0.7, which has no queue
+const MAX_WAIT_MILLIS = 2 ** 31 - 1;
 const HOLDER = /(process[ ,]\d[\w ,.:-]{0,400})[ ,][0-9a-f]{16}$/;
 /**
  * A held lock, which timers renew. It is stored in the same way as the locks of the Java client and
@@ -52,6 +53,10 @@ class Lock {
         await (this.#released ??= this.#delete(this.#ttlMillis));
         this.#openLocks.delete(this);
     }
+    /** Releases the lock at the end of an `await using` block. */
+    [Symbol.asyncDispose]() {
+        return this.release();
+    }
     /** @internal */
     get ownership() {
         return { key: this.#key, condition: { value: this.#owner } };
@@ -80,41 +85,47 @@ class Lock {
         const { held } = this;
         this.#lose();
         if (held || this.#released)
-            await this.release();
+            return this.release();
         // A request that is waiting at the node may still get the lock, which must then be released.
-        else
-            await Promise.race([this.#waitEnded, (0, promises_1.setTimeout)(1000, undefined, { ref: false })]);
+        // The delete has the node answer that request at once.
+        const ended = Promise.all([this.#waitEnded, this.#delete(1000)]);
+        await Promise.race([ended, (0, promises_1.setTimeout)(1000, undefined, { ref: false })]);
     }
+    /** The node answers a queued put within a second. The next put keeps the place by its ticket. */
     async #waitForKey(waitMillis) {
         const { timeoutMillis } = this.#calls;
         let inTime = performance.now();
         const deadline = inTime + waitMillis;
-        for (let atNodeMillis = 0;;) {
-            if (this.signal.aborted)
-                throw (0, errors_1.clientClosed)();
+        for (let ticket = (0, long_1.toLong)(0); !this.signal.aborted;) {
             const sent = performance.now();
-            const { notMet, found } = await this.#take(atNodeMillis);
-            if (!notMet) {
-                const renewable = performance.now() < sent + this.#ttlMillis / 2;
-                if (renewable && !this.signal.aborted)
-                    return this.#hold(sent);
+            const millis = Math.min(Math.ceil(deadline - sent), MAX_WAIT_MILLIS);
+            const answer = await this.#take(millis > 0 ? { millis, ticket } : undefined);
+            if (this.signal.aborted) {
+                await this.#delete(timeoutMillis); // gives up the lock, or the place in its queue
+            }
+            else if (answer.notMet) {
+                if (millis <= 0)
+                    throw busy(answer.found?.data);
+                ({ ticket } = answer);
+                if ((0, long_1.fromLong)(ticket) === 0n)
+                    await (0, promises_1.setTimeout)(Math.min(POLL_MILLIS, millis));
+                inTime = performance.now();
+            }
+            else if (performance.now() < sent + this.#ttlMillis / 2) {
+                return this.#hold(sent);
+            }
+            else {
                 await this.#delete(timeoutMillis);
                 if (performance.now() < inTime + timeoutMillis)
                     continue;
                 throw new errors_1.CairnError('DEADLINE_EXCEEDED', "The lock's ttlMillis is too short to renew it.");
             }
-            inTime = performance.now();
-            if (inTime >= deadline)
-                throw busy(found?.data);
-            const pauseMillis = sent + 20 + 30 * Math.random() - inTime; // the node may answer at once
-            if (atNodeMillis > 0 && pauseMillis > 0)
-                await (0, promises_1.setTimeout)(pauseMillis);
-            atNodeMillis = Math.min(WAIT_AT_NODE_MILLIS, deadline - inTime, this.#ttlMillis / 8, timeoutMillis / 8);
         }
+        throw (0, errors_1.clientClosed)();
     }
-    async #take(atNodeMillis) {
+    async #take(lockWait) {
         this.#owner = newOwner();
-        const request = { condition: { absent: true }, awaitDeleteMillis: Math.floor(atNodeMillis) };
+        const request = { condition: { absent: true }, lockWait };
         try {
             const answer = await this.#put(request, this.#calls.timeoutMillis);
             if (answer.found && (0, long_1.fromLong)(answer.found.ttlMillis) === 0n) {

@@ -1,5 +1,6 @@
+import type { Tuple } from './tuple';
 /** A key or value. Text is stored as UTF-8. */
-export type Data = string | Uint8Array;
+export type Data = string | Uint8Array | Tuple;
 /** Pairs of a key and a value, such as a Map, an array or a generator. */
 export type Entries = Iterable<readonly [Data, Data]> | AsyncIterable<readonly [Data, Data]>;
 /** The defaults come from the environment variables of the `cairn` command. */
@@ -20,6 +21,8 @@ export interface ConnectOptions {
 export interface CallOptions {
     /** The limit for this whole call, instead of the client's. */
     timeoutMillis?: number;
+    /** Makes the call throw the signal's reason. A write that was sent may still be applied. */
+    signal?: AbortSignal;
 }
 export interface ReadOptions extends CallOptions {
     level?: 'strong' | 'eventual' | 'session';
@@ -49,15 +52,31 @@ export interface IncrementOptions extends CallOptions {
     /** Applies only if the key is new. */
     ttlMillis?: number;
 }
+/** The bounds are inclusive. An explicit `undefined` throws. */
+export interface TryIncrementOptions extends IncrementOptions {
+    min?: number | bigint;
+    max?: number | bigint;
+}
 /** The keys with a prefix, or from `start` up to but excluding `end`. */
 export interface KeyRange {
+    /** A tuple matches whole parts only. */
     prefix?: Data;
     start?: Data;
     end?: Data;
 }
+/** A range that is given by a tuple. Its keys are returned as tuples. */
+export type TupleRange = {
+    prefix: Tuple;
+} | {
+    start: Tuple;
+} | {
+    end: Tuple;
+};
 export interface ClearOptions extends KeyRange, WriteOptions {
 }
 export interface TransactionScanOptions extends KeyRange {
+    /** Begins behind this key, in the scan's direction: pass the last key of the previous page. */
+    after?: Data;
     limit?: number;
     reverse?: boolean;
 }
@@ -65,6 +84,8 @@ export interface ScanOptions extends TransactionScanOptions {
     level?: 'strong' | 'eventual' | 'session' | 'one_moment';
     /** How long the scan may go without progress. */
     timeoutMillis?: number;
+    /** Ends the scan. Its loop then throws the signal's reason. */
+    signal?: AbortSignal;
 }
 export interface LockOptions {
     /** How long the lock outlives a holder that has died; 10,000 by default. */

@@ -11,6 +11,8 @@ export declare class Range {
     readonly end: Buffer;
     constructor(start: Buffer, end: Buffer);
     static of(given: KeyRange): Range;
+    /** Refuses a range that a slip may have opened to one side. */
+    static toClear(given: KeyRange): Range;
     isEmpty(): boolean;
     has(key: Buffer): boolean;
     within({ start, end }: Bounds): Range;

@@ -4,6 +4,7 @@ exports.Range = exports.RANGE_OPTIONS = exports.EMPTY = void 0;
 exports.successor = successor;
 exports.endOfPrefix = endOfPrefix;
 const arguments_1 = require("./arguments");
+const tuple_1 = require("./tuple");
 exports.EMPTY = Buffer.alloc(0);
 exports.RANGE_OPTIONS = ['prefix', 'start', 'end'];
 /** Returns the smallest key after this one. */
@@ -36,10 +37,21 @@ class Range {
         }
         if (!('prefix' in given))
             return bounds;
-        if (start.length > 0 || end.length > 0)
-            throw new TypeError('give either a prefix, or a start and an end');
+        if (bounds.start.length > 0 || bounds.end.length > 0) {
+            throw new TypeError('give either a prefix, or a start and an end; a scan also takes after');
+        }
         const prefix = (0, arguments_1.encode)(given.prefix, 'prefix');
-        return new Range(prefix, endOfPrefix(prefix));
+        // No part begins with 0xff. Behind a tuple's last byte, it would continue the last part.
+        const isTuple = given.prefix instanceof tuple_1.Tuple && prefix.length > 0;
+        return new Range(prefix, isTuple ? Buffer.concat([prefix, Buffer.of(0xff)]) : endOfPrefix(prefix));
+    }
+    /** Refuses a range that a slip may have opened to one side. */
+    static toClear(given) {
+        const range = Range.of(given);
+        const has = (bound) => bound !== undefined && (0, arguments_1.encode)(bound, 'bound').length > 0;
+        if (has(given.prefix) || (has(given.start) && has(given.end)))
+            return range;
+        throw new TypeError('clear needs a prefix, or a start and an end; see also clearAll');
     }
     isEmpty() {
         return !this.has(this.start);

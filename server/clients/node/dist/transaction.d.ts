@@ -1,4 +1,5 @@
-import type { Data, ExpiryOptions, IncrementOptions, TransactionScanOptions } from './options';
+import type { Data, ExpiryOptions, IncrementOptions, KeyRange, TransactionScanOptions, TupleRange } from './options';
+import type { Tuple } from './tuple';
 /**
  * A serializable transaction with optimistic concurrency control. Reads see the store and the
  * transaction's own writes, which are buffered until the commit.
@@ -12,9 +13,12 @@ export declare class Transaction<T = string> {
     /** Returns the values in the order of the keys, with undefined for a key that does not exist. */
     multiGet(keys: Iterable<Data>): Promise<(T | undefined)[]>;
     /** Returns [key, value] pairs. Changes beyond the last pair of a limit are no conflict. */
+    scan(options: TransactionScanOptions & TupleRange): Promise<[Tuple, T][]>;
     scan(options?: TransactionScanOptions): Promise<[T, T][]>;
     put(key: Data, value: Data, options?: ExpiryOptions): void;
     delete(key: Data): void;
+    /** Deletes the keys with a prefix, or from `start` up to but excluding `end`. */
+    clear(options: KeyRange): void;
     /** Adds to a counter without reading it, so concurrent increments do not conflict. */
     increment(key: Data, delta?: number | bigint, options?: IncrementOptions): void;
 }

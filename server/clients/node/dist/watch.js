@@ -16,6 +16,7 @@ class Watch {
     #calls;
     #request;
     #decode;
+    #decodeKey;
     /** A generator, because it queues concurrent calls of `next`. */
     #changes = this.#read();
     #closed = new AbortController();
@@ -29,9 +30,9 @@ class Watch {
     #unread = [];
     #previousCursor;
     /** @internal */
-    static async begin(calls, request, decode, deadline = performance.now() + calls.timeoutMillis, signal) {
-        await (0, abort_1.unlessAborted)(calls.limits(deadline, signal), signal);
-        const watch = new Watch(calls, request, decode, deadline, signal);
+    static async begin(calls, request, decode, deadline = performance.now() + calls.timeoutMillis, signal, decodeKey = decode) {
+        await calls.limits({ deadline, signal });
+        const watch = new Watch(calls, request, decode, deadline, signal, decodeKey);
         try {
             // The first message fixes the starting point.
             while (!(await (0, abort_1.unlessAborted)(watch.#receive(), signal)))
@@ -44,10 +45,11 @@ class Watch {
         watch.#attempts = watch.#newAttempts();
         return watch;
     }
-    constructor(calls, request, decode, deadline, signal) {
+    constructor(calls, request, decode, deadline, signal, decodeKey = decode) {
         this.#calls = calls;
         this.#request = { ...request, grouped: true, heartbeatMillis: HEARTBEAT_MILLIS };
         this.#decode = decode;
+        this.#decodeKey = decodeKey;
         this.#signal = signal;
         this.#route = calls.nodes.addWatch(this);
         this.#attempts = this.#newAttempts(Math.max(0, deadline - performance.now()));
@@ -76,6 +78,13 @@ class Watch {
         this.#signal?.removeEventListener('abort', this.#onAbort);
         this.#calls.nodes.removeWatch(this);
         this.#endStream();
+    }
+    [Symbol.dispose]() {
+        this.close();
+    }
+    [Symbol.asyncDispose]() {
+        this.close();
+        return Promise.resolve();
     }
     #endStream() {
         this.#stream?.close();
@@ -148,7 +157,7 @@ class Watch {
         this.#calls.nodes.offsets.onChange(keys, (0, long_1.fromLong)(version));
         return {
             type,
-            key: this.#decode(change.key, isRange),
+            key: this.#decodeKey(change.key, isRange),
             value: type === 'put' || type === 'entry' ? this.#decode(data) : undefined,
             version: (0, long_1.fromLong)(version),
             affects: (key) => keys.has((0, arguments_1.encode)(key, 'key')),

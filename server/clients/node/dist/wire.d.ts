@@ -39,6 +39,23 @@ export interface ExistsRequest {
 export interface ExistsResponse {
     header: ResponseHeader | null;
     exists: boolean;
+    lockWaiters: number;
+}
+export interface PageRequest {
+    range: KeyRange | null;
+    reverse: boolean;
+    limit: number;
+    consistency: number;
+    after: Buffer;
+    seen: Seen[];
+    maxStalenessMillis: number;
+    keysOnly: boolean;
+}
+export interface PageResponse {
+    header: ResponseHeader | null;
+    entries: Entry[];
+    rest: KeyRange | null;
+    read: Seen | null;
 }
 export interface ScanRequest {
     range: KeyRange | null;
@@ -106,12 +123,14 @@ export interface PutRequest {
     returnFound: boolean;
     keepExpiry: boolean;
     awaitDeleteMillis: number;
+    lockWait: LockWait | null;
 }
 export interface PutResponse {
     header: ResponseHeader | null;
     version: Long;
     notMet: boolean;
     found: Value | null;
+    ticket: Long;
 }
 export interface DeleteRequest {
     key: Buffer;
@@ -132,11 +151,15 @@ export interface IncrementRequest {
     delta: Long;
     writeId: WriteId | null;
     ttlMillis: Long;
+    min: Long;
+    max: Long;
 }
 export interface IncrementResponse {
     header: ResponseHeader | null;
     version: Long;
     value: Long;
+    notMet: boolean;
+    ttlMillis: Long;
 }
 export interface SetExpiryRequest {
     key: Buffer;
@@ -183,6 +206,7 @@ export interface PipelineRequest {
     operations: PipelineOperation[];
 }
 export interface PipelineResponse {
+    limits: PipelineLimits | null;
     answers: PipelineAnswer[];
 }
 export interface WriteFailure {
@@ -253,6 +277,10 @@ export interface Condition {
     present: boolean;
     value: Buffer;
 }
+export interface LockWait {
+    millis: number;
+    ticket: Long;
+}
 export interface TxnCheck {
     key: Buffer;
     condition: Condition | null;
@@ -267,19 +295,31 @@ export interface PipelineOperation {
     id: Long;
     timeoutMillis: number;
     get: Buffer;
+    multiGet: Buffer;
     exists: Buffer;
     put: Buffer;
     delete: Buffer;
     increment: Buffer;
+    txn: Buffer;
+    setExpiry: Buffer;
+    page: Buffer;
+}
+export interface PipelineLimits {
+    maxUnansweredBytes: Long;
+    maxMessageBytes: number;
 }
 export interface PipelineAnswer {
     id: Long;
     failure: PipelineFailure | null;
     get: Buffer;
+    multiGet: Buffer;
     exists: Buffer;
     put: Buffer;
     delete: Buffer;
     increment: Buffer;
+    txn: Buffer;
+    setExpiry: Buffer;
+    page: Buffer;
 }
 export interface TxnPut {
     key: Buffer;
@@ -317,6 +357,10 @@ export interface Calls {
     Exists: {
         request: ExistsRequest;
         response: ExistsResponse;
+    };
+    Page: {
+        request: PageRequest;
+        response: PageResponse;
     };
     Scan: {
         request: ScanRequest;
@@ -545,6 +589,81 @@ export declare const schema: {
                 type: string;
             };
             exists: {
+                id: number;
+                type: string;
+            };
+            lockWaiters: {
+                id: number;
+                type: string;
+            };
+        };
+    };
+    PageRequest: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
+        fields: {
+            range: {
+                id: number;
+                type: string;
+            };
+            reverse: {
+                id: number;
+                type: string;
+            };
+            limit: {
+                id: number;
+                type: string;
+            };
+            consistency: {
+                id: number;
+                type: string;
+            };
+            after: {
+                id: number;
+                type: string;
+                options: {
+                    default: string;
+                };
+            };
+            seen: {
+                id: number;
+                type: string;
+                rule: string;
+            };
+            maxStalenessMillis: {
+                id: number;
+                type: string;
+            };
+            keysOnly: {
+                id: number;
+                type: string;
+            };
+        };
+    };
+    PageResponse: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
+        fields: {
+            header: {
+                id: number;
+                type: string;
+            };
+            entries: {
+                id: number;
+                type: string;
+                rule: string;
+            };
+            rest: {
+                id: number;
+                type: string;
+            };
+            read: {
                 id: number;
                 type: string;
             };
@@ -853,6 +972,10 @@ export declare const schema: {
                 id: number;
                 type: string;
             };
+            lockWait: {
+                id: number;
+                type: string;
+            };
         };
     };
     PutResponse: {
@@ -875,6 +998,10 @@ export declare const schema: {
                 type: string;
             };
             found: {
+                id: number;
+                type: string;
+            };
+            ticket: {
                 id: number;
                 type: string;
             };
@@ -967,6 +1094,14 @@ export declare const schema: {
                 id: number;
                 type: string;
             };
+            min: {
+                id: number;
+                type: string;
+            };
+            max: {
+                id: number;
+                type: string;
+            };
         };
     };
     IncrementResponse: {
@@ -985,6 +1120,14 @@ export declare const schema: {
                 type: string;
             };
             value: {
+                id: number;
+                type: string;
+            };
+            notMet: {
+                id: number;
+                type: string;
+            };
+            ttlMillis: {
                 id: number;
                 type: string;
             };
@@ -1195,6 +1338,10 @@ export declare const schema: {
             };
         };
         fields: {
+            limits: {
+                id: number;
+                type: string;
+            };
             answers: {
                 id: number;
                 type: string;
@@ -1520,6 +1667,23 @@ export declare const schema: {
             };
         };
     };
+    LockWait: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
+        fields: {
+            millis: {
+                id: number;
+                type: string;
+            };
+            ticket: {
+                id: number;
+                type: string;
+            };
+        };
+    };
     TxnCheck: {
         options: {
             features: {
@@ -1590,6 +1754,13 @@ export declare const schema: {
                     default: string;
                 };
             };
+            multiGet: {
+                id: number;
+                type: string;
+                options: {
+                    default: string;
+                };
+            };
             exists: {
                 id: number;
                 type: string;
@@ -1617,6 +1788,44 @@ export declare const schema: {
                 options: {
                     default: string;
                 };
+            };
+            txn: {
+                id: number;
+                type: string;
+                options: {
+                    default: string;
+                };
+            };
+            setExpiry: {
+                id: number;
+                type: string;
+                options: {
+                    default: string;
+                };
+            };
+            page: {
+                id: number;
+                type: string;
+                options: {
+                    default: string;
+                };
+            };
+        };
+    };
+    PipelineLimits: {
+        options: {
+            features: {
+                field_presence: string;
+            };
+        };
+        fields: {
+            maxUnansweredBytes: {
+                id: number;
+                type: string;
+            };
+            maxMessageBytes: {
+                id: number;
+                type: string;
             };
         };
     };
@@ -1642,6 +1851,13 @@ export declare const schema: {
                     default: string;
                 };
             };
+            multiGet: {
+                id: number;
+                type: string;
+                options: {
+                    default: string;
+                };
+            };
             exists: {
                 id: number;
                 type: string;
@@ -1664,6 +1880,27 @@ export declare const schema: {
                 };
             };
             increment: {
+                id: number;
+                type: string;
+                options: {
+                    default: string;
+                };
+            };
+            txn: {
+                id: number;
+                type: string;
+                options: {
+                    default: string;
+                };
+            };
+            setExpiry: {
+                id: number;
+                type: string;
+                options: {
+                    default: string;
+                };
+            };
+            page: {
                 id: number;
                 type: string;
                 options: {

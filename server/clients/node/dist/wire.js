@@ -45,6 +45,23 @@ exports.schema = {
     ExistsResponse: { options, fields: {
             header: { "id": 1, "type": "ResponseHeader" },
             exists: { "id": 2, "type": "bool" },
+            lockWaiters: { "id": 3, "type": "uint32" },
+        } },
+    PageRequest: { options, fields: {
+            range: { "id": 1, "type": "KeyRange" },
+            reverse: { "id": 2, "type": "bool" },
+            limit: { "id": 3, "type": "uint32" },
+            consistency: { "id": 4, "type": "int32" },
+            after: { "id": 5, "type": "bytes", "options": { "default": "" } },
+            seen: { "id": 7, "type": "Seen", "rule": "repeated" },
+            maxStalenessMillis: { "id": 8, "type": "uint32" },
+            keysOnly: { "id": 9, "type": "bool" },
+        } },
+    PageResponse: { options, fields: {
+            header: { "id": 1, "type": "ResponseHeader" },
+            entries: { "id": 2, "type": "Entry", "rule": "repeated" },
+            rest: { "id": 3, "type": "KeyRange" },
+            read: { "id": 4, "type": "Seen" },
         } },
     ScanRequest: { options, fields: {
             range: { "id": 1, "type": "KeyRange" },
@@ -112,12 +129,14 @@ exports.schema = {
             returnFound: { "id": 7, "type": "bool" },
             keepExpiry: { "id": 8, "type": "bool" },
             awaitDeleteMillis: { "id": 9, "type": "uint32" },
+            lockWait: { "id": 10, "type": "LockWait" },
         } },
     PutResponse: { options, fields: {
             header: { "id": 1, "type": "ResponseHeader" },
             version: { "id": 2, "type": "uint64" },
             notMet: { "id": 3, "type": "bool" },
             found: { "id": 4, "type": "Value" },
+            ticket: { "id": 5, "type": "fixed64" },
         } },
     DeleteRequest: { options, fields: {
             key: { "id": 1, "type": "bytes", "options": { "default": "" } },
@@ -138,11 +157,15 @@ exports.schema = {
             delta: { "id": 2, "type": "sint64" },
             writeId: { "id": 3, "type": "WriteId" },
             ttlMillis: { "id": 4, "type": "uint64" },
+            min: { "id": 5, "type": "sint64" },
+            max: { "id": 6, "type": "sint64" },
         } },
     IncrementResponse: { options, fields: {
             header: { "id": 1, "type": "ResponseHeader" },
             version: { "id": 2, "type": "uint64" },
             value: { "id": 3, "type": "sint64" },
+            notMet: { "id": 4, "type": "bool" },
+            ttlMillis: { "id": 5, "type": "uint64" },
         } },
     SetExpiryRequest: { options, fields: {
             key: { "id": 1, "type": "bytes", "options": { "default": "" } },
@@ -189,6 +212,7 @@ exports.schema = {
             operations: { "id": 1, "type": "PipelineOperation", "rule": "repeated" },
         } },
     PipelineResponse: { options, fields: {
+            limits: { "id": 1, "type": "PipelineLimits" },
             answers: { "id": 2, "type": "PipelineAnswer", "rule": "repeated" },
         } },
     WriteFailure: { options, fields: {
@@ -259,6 +283,10 @@ exports.schema = {
             present: { "id": 3, "type": "bool" },
             value: { "id": 4, "type": "bytes", "options": { "default": "" } },
         } },
+    LockWait: { options, fields: {
+            millis: { "id": 1, "type": "uint32" },
+            ticket: { "id": 2, "type": "fixed64" },
+        } },
     TxnCheck: { options, fields: {
             key: { "id": 1, "type": "bytes", "options": { "default": "" } },
             condition: { "id": 2, "type": "Condition" },
@@ -273,19 +301,31 @@ exports.schema = {
             id: { "id": 1, "type": "uint64" },
             timeoutMillis: { "id": 2, "type": "uint32" },
             get: { "id": 3, "type": "bytes", "options": { "default": "" } },
+            multiGet: { "id": 4, "type": "bytes", "options": { "default": "" } },
             exists: { "id": 5, "type": "bytes", "options": { "default": "" } },
             put: { "id": 6, "type": "bytes", "options": { "default": "" } },
             delete: { "id": 7, "type": "bytes", "options": { "default": "" } },
             increment: { "id": 9, "type": "bytes", "options": { "default": "" } },
+            txn: { "id": 10, "type": "bytes", "options": { "default": "" } },
+            setExpiry: { "id": 12, "type": "bytes", "options": { "default": "" } },
+            page: { "id": 13, "type": "bytes", "options": { "default": "" } },
+        } },
+    PipelineLimits: { options, fields: {
+            maxUnansweredBytes: { "id": 1, "type": "uint64" },
+            maxMessageBytes: { "id": 2, "type": "uint32" },
         } },
     PipelineAnswer: { options, fields: {
             id: { "id": 1, "type": "uint64" },
             failure: { "id": 2, "type": "PipelineFailure" },
             get: { "id": 3, "type": "bytes", "options": { "default": "" } },
+            multiGet: { "id": 4, "type": "bytes", "options": { "default": "" } },
             exists: { "id": 5, "type": "bytes", "options": { "default": "" } },
             put: { "id": 6, "type": "bytes", "options": { "default": "" } },
             delete: { "id": 7, "type": "bytes", "options": { "default": "" } },
             increment: { "id": 9, "type": "bytes", "options": { "default": "" } },
+            txn: { "id": 10, "type": "bytes", "options": { "default": "" } },
+            setExpiry: { "id": 11, "type": "bytes", "options": { "default": "" } },
+            page: { "id": 12, "type": "bytes", "options": { "default": "" } },
         } },
     TxnPut: { options, fields: {
             key: { "id": 1, "type": "bytes", "options": { "default": "" } },
