@@ -55,7 +55,7 @@ def main() -> None:
     for file in sorted(PACKAGE.glob("*.py")):
         for node in ast.parse(file.read_text()).body:
             if (name := (file.stem, getattr(node, "name", ""))) in owners:
-                print(*promises(node, owners[name]), sep="\n")
+                print(*dict.fromkeys(promises(node, owners[name])), sep="\n")
             elif isinstance(node, ast.Assign) and text(node.targets[0]) in ALIASES:
                 for choice in re.split(
                     r", | \| ", text(node.value).removeprefix("Literal[").rstrip("]")

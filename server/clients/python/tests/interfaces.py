@@ -31,9 +31,16 @@ def connect(*arguments, **options):
 def _loop():
     loop = asyncio.new_event_loop()
     loop.set_default_executor(ThreadPoolExecutor(64))
-    loop.set_exception_handler(lambda _, context: (print(context), os._exit(1)))
+    loop.set_exception_handler(_on_error)
     threading.Thread(target=loop.run_forever, daemon=True).start()
     return loop
+
+
+def _on_error(loop, context):
+    # While a test runs a second loop, an old gRPC wakes both for each event, and one finds nothing.
+    if not isinstance(context.get("exception"), BlockingIOError):
+        print(context, flush=True)
+        os._exit(1)
 
 
 def _call(function, *arguments, **options):

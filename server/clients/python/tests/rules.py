@@ -21,7 +21,7 @@ from unittest import mock
 import cairn_client
 import grpc
 from cairn_client import CairnError
-from interfaces import IS_ASYNCIO, connect
+from interfaces import IS_ASYNCIO, _call, connect
 from standins import Balancer, Node, Operation, refuse
 
 PATIENCE = 60
@@ -368,7 +368,7 @@ class Pipelines(Case):
                     found += await asyncio.gather(*(store.get("a") for _ in range(100)))
                 self.assertEqual(found, ["1"] * 1000)
 
-        asyncio.run(work())
+        _call(work)
         periods = len(self.node.calls["Check"]) + 1
         alone = [each for each in self.node.calls["Get"] if not isinstance(each, Operation)]
         self.assertLessEqual(len(self.node.calls["Pipeline"]), periods)
@@ -483,6 +483,14 @@ class Turns(Case):
         self.commit_slowly(store)
         with mock.patch("cairn_client._turns._PATIENCE_SECONDS", 0.05):
             self.assertEqual(store.transact(lambda tx: tx.get("a")), "1")
+
+    def test_a_transaction_gives_up_its_place_when_its_timeout_ends(self):
+        store = self.connect()
+        with mock.patch("cairn_client._turns._Queue.admit"):  # the turn never comes
+            self.commit_slowly(store)
+            with self.fails("TRANSACTION_CONFLICT"):
+                store.transact(lambda tx: tx.put("c", tx.get("a")), timeout=0.3)
+        self.assertNotIn(b"c", self.data)
 
     def test_readers_of_a_key_that_was_busy_run_side_by_side_again(self):
         def read(tx):

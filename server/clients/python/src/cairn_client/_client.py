@@ -425,6 +425,22 @@ class Client(Generic[T]):
         # Starts at the smallest valid key, because a write id needs the offset of a key.
         await self._calls.clear(Range(b"\0", b""), consistency, self._calls.limit(timeout))
 
+    @overload
+    async def transact(
+        self,
+        work: Callable[[Transaction[T]], Awaitable[Result]],
+        *,
+        lock: Lock | None = None,
+        timeout: Duration | None = None,
+    ) -> Result: ...
+    @overload
+    async def transact(
+        self,
+        work: Callable[[Transaction[T]], Result],
+        *,
+        lock: Lock | None = None,
+        timeout: Duration | None = None,
+    ) -> Result: ...
     async def transact(
         self,
         work: Callable[[Transaction[T]], Awaitable[Result] | Result],

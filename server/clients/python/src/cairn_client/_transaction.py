@@ -5,6 +5,7 @@ from __future__ import annotations
 import random
 import re
 import sys
+from asyncio import CancelledError
 from collections.abc import Awaitable, Callable, Iterable
 from time import monotonic
 from typing import TYPE_CHECKING, Any, Generic, NamedTuple, TypeVar, overload
@@ -312,13 +313,14 @@ async def transact(
     guard: wire.TxnCheck | None,
     limit: Limit,
 ) -> Result:
-    turn, has_committed = Turn(calls.turns(), limit()), False
+    turn, has_failed = Turn(calls.turns(), limit()), False
     try:
-        result = await _run_until_committed(calls, decode, work, guard, limit, turn)
-        has_committed = True
-        return result
+        return await _run_until_committed(calls, decode, work, guard, limit, turn)
+    except (CairnError, CancelledError):  # unlike the function's own exception, this is no progress
+        has_failed = True
+        raise
     finally:
-        turn.end(has_committed=has_committed)
+        turn.end(has_failed=has_failed)
 
 
 async def _run_until_committed(

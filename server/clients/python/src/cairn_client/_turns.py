@@ -30,7 +30,7 @@ class _Queue:
     # The holders that may run at once. Grows while they only read, so that readers form no convoy.
     width: int = 1
     admitted_at: float = field(default_factory=monotonic)
-    committed_at: float = 0.0
+    advanced_at: float = 0.0  # when a holder has last ended without a failure
 
     def admit(self) -> None:
         while self.waiting and len(self.holders) < self.width:
@@ -113,7 +113,7 @@ class Turn:
                     queue.holders.clear()
                     queue.admit()
                 if isinstance(self._timeout, ClientTimeout):
-                    self.deadline = max(self.deadline, queue.committed_at + self._timeout)
+                    self.deadline = max(self.deadline, queue.advanced_at + self._timeout)
                 if self not in queue.waiting:
                     self.listeners.remove(listener)
                     return True
@@ -143,11 +143,11 @@ class Turn:
         await self._wait()
         return is_new
 
-    def end(self, *, has_committed: bool) -> None:
+    def end(self, *, has_failed: bool) -> None:
         with self._turns.mutex:
             self._has_ended = True
-            if has_committed and (queue := self._own_queue()):
-                queue.committed_at = monotonic()
+            if not has_failed and (queue := self._own_queue()):
+                queue.advanced_at = monotonic()
                 queue.width = 1 if self._subject in self._changing else queue.width + 1
             self._leave(keep=None)
             for listener in self.listeners:
