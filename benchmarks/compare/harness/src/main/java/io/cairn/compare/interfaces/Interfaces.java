@@ -10,12 +10,13 @@ import io.cairn.timing.Turns;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.DoubleSummaryStatistics;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
+import java.util.Objects;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -114,42 +115,37 @@ public final class Interfaces {
   }
 
   /**
-   * Gives each side a turn, and then further ones to those whose compilers are still busy, until
-   * the time ends. Returns what the report says about it.
+   * Gives Cairn and the other side all their rows, each until its compilers stay quiet through them
+   * or the time ends. Returns what the report says about it.
    */
   private String warmUp(List<Row> rows) throws IOException, InterruptedException {
-    record Side(Row row, Contender contender) {}
-    Set<Side> cold = new LinkedHashSet<>();
-    for (Row row : rows) {
-      cold.addAll(List.of(new Side(row, row.own()), new Side(row, row.other())));
-    }
+    Map<String, Function<Row, Contender>> cold = new LinkedHashMap<>();
+    cold.put("Cairn", Row::own);
+    cold.put("the other side", Row::other);
     int nodesBefore = stage.startedNodes();
     long beganNanos = System.nanoTime();
     double seconds = 0;
     double limitSeconds = 0;
     for (int pass = 0; !cold.isEmpty() && seconds <= limitSeconds; pass++) {
-      boolean isFirst = pass == 0;
-      for (Side side : List.copyOf(cold)) {
-        attempt(
-            side.row,
-            () -> {
-              double compilers = takeTurn(side.row, side.contender).compilers();
-              // A second turn is for the compiler of Node.js, which has no threads of its own.
-              if (side.row.pace() == Pace.JOB || (!isFirst && compilers < Turn.QUIET_COMPILERS)) {
-                cold.remove(side);
-              }
-            });
+      for (String name : List.copyOf(cold.keySet())) {
+        Function<Row, Contender> side = Objects.requireNonNull(cold.get(name));
+        DoubleSummaryStatistics compilers = new DoubleSummaryStatistics();
+        for (Row row : rows) {
+          if (pass == 0 || row.pace() != Pace.JOB) {
+            attempt(row, () -> compilers.accept(takeTurn(row, side.apply(row)).compilers()));
+          }
+        }
+        // The second pass is for the compiler of Node.js, whose threads are not known by name.
+        if (pass > 0 && compilers.getAverage() < Turn.QUIET_COMPILERS) {
+          cold.remove(name);
+        }
       }
-      cold.removeIf(side -> failures.containsKey(side.row));
       seconds = (System.nanoTime() - beganNanos) / 1e9;
-      limitSeconds =
-          options.warmUpSeconds
-              + options.nodeWarmUpSeconds() * (stage.startedNodes() - nodesBefore);
+      int newNodes = stage.startedNodes() - nodesBefore;
+      limitSeconds = options.warmUpSeconds + options.nodeWarmUpSeconds() * newNodes;
     }
     return String.format(Locale.ROOT, "warmed up for %.0f s", seconds)
-        + (cold.isEmpty()
-            ? ""
-            : ", after which " + cold.size() + " sides were not known to be warm");
+        + (cold.isEmpty() ? "" : "; may still be compiling: " + String.join(", ", cold.keySet()));
   }
 
   private Turn takeTurn(Row row, Contender contender) throws IOException, InterruptedException {

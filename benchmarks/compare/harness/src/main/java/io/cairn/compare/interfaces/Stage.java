@@ -38,14 +38,12 @@ final class Stage {
       Path directory,
       List<Server> servers,
       Map<Driver, ClientProcess> clients,
-      Set<Dataset> filled,
-      Set<String> versions) {}
+      Set<Dataset> filled) {}
 
   private final Installation installation;
   private final Children children;
   private final Map<Cluster, Running> clusters = new HashMap<>();
   private final Set<String> versions = new TreeSet<>();
-  private String otherBuild = "";
   private final Set<String> done = new HashSet<>();
   private int startedNodes;
 
@@ -67,7 +65,7 @@ final class Stage {
     return startedNodes;
   }
 
-  /** Returns the versions of all that has run since the last {@link #clear}. */
+  /** Returns the versions of all that has run. */
   Set<String> versions() {
     return versions;
   }
@@ -100,12 +98,9 @@ final class Stage {
           String version =
               Installation.run("env", "CAIRN_CDS=" + mode, launcher.toString(), "version");
           if (distribution != null) {
-            otherBuild = "the other checkout is " + version.lines().findFirst().orElse("?");
+            versions.add("the other checkout is " + version.lines().findFirst().orElse("?"));
           }
         });
-    if (distribution != null) {
-      versions.add(otherBuild);
-    }
     return launcher;
   }
 
@@ -122,21 +117,15 @@ final class Stage {
     if (running == null) {
       Path directory = newFolder();
       running =
-          new Running(
-              directory,
-              new ArrayList<>(),
-              new EnumMap<>(Driver.class),
-              new HashSet<>(),
-              new HashSet<>());
+          new Running(directory, new ArrayList<>(), new EnumMap<>(Driver.class), new HashSet<>());
       clusters.put(cluster, running);
       if (cluster.nodes() > 0) {
         Store store = store(cluster);
-        running.versions.add(store.version());
+        versions.add(store.version());
         running.servers.addAll(start(store, directory, cluster.nodes()));
         startedNodes += cluster.product() == Product.CAIRN ? cluster.nodes() : 0;
       }
     }
-    versions.addAll(running.versions);
     return running;
   }
 
@@ -258,21 +247,19 @@ final class Stage {
     }
   }
 
-  /** Ends a group: stops its drivers, and the servers that no other group shares. */
+  /** Ends a group. Only the shared servers stay, with their warm Java drivers. */
   void clear() {
-    clusters
-        .entrySet()
-        .removeIf(each -> {
-          Running running = each.getValue();
-          running.clients.values().forEach(client -> client.child().kill());
-          running.clients.clear();
-          if (each.getKey().isShared()) {
-            return false;
-          }
-          running.servers.forEach(server -> server.child().kill());
-          Directories.delete(running.directory);
-          return true;
-        });
-    versions.clear();
+    clusters.forEach((cluster, running) -> {
+      for (Driver driver : List.copyOf(running.clients.keySet())) {
+        if (driver != Driver.JAVA || !cluster.isShared()) {
+          Objects.requireNonNull(running.clients.remove(driver)).child().kill();
+        }
+      }
+      if (!cluster.isShared()) {
+        running.servers.forEach(server -> server.child().kill());
+        Directories.delete(running.directory);
+      }
+    });
+    clusters.keySet().removeIf(cluster -> !cluster.isShared());
   }
 }
