@@ -2,6 +2,7 @@ package io.cairn.compare.cairn;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.cairn.client.Bounds;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CloseableIterator;
 import io.cairn.client.KeyRange;
@@ -65,6 +66,8 @@ final class CairnFeatures {
       }
       case "transact" -> _ -> transact(entries.some(2));
       case "increment" -> _ -> client.increment(entries.anyCounter(), 1) > 0;
+      case "bounded-increment" ->
+          _ -> client.tryIncrement(entries.anyCounter(), 1, Bounds.atMost(1L << 30)).applied();
       case "page" -> _ -> scan(entries.neighbours(Entries.PAGE_KEYS));
       case "scan" -> _ -> scan(entries.neighbours(Entries.SCAN_KEYS));
       case "lock" -> lock(threads);

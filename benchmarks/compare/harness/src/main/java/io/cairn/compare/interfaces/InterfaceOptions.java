@@ -21,10 +21,10 @@ final class InterfaceOptions {
   boolean isQuick;
 
   @Option(names = "--rounds")
-  int rounds = 7;
+  int rounds = 5;
 
   @Option(names = "--seconds")
-  double seconds = 0.4;
+  double seconds = 0.3;
 
   @Option(names = "--warm-up")
   double warmUpSeconds = 20;

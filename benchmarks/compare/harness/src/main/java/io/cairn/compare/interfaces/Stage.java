@@ -123,7 +123,9 @@ final class Stage {
         Store store = store(cluster);
         versions.add(store.version());
         running.servers.addAll(start(store, directory, cluster.nodes()));
-        startedNodes += cluster.product() == Product.CAIRN ? cluster.nodes() : 0;
+      }
+      if (cluster.product() == Product.CAIRN || cluster.product() == Product.EMBEDDED) {
+        startedNodes += Math.max(1, cluster.nodes());
       }
     }
     return running;
