@@ -8,7 +8,7 @@
   </parent>
   <artifactId>cairn-spring-boot-starter</artifactId>
   <name>Cairn for Spring Boot</name>
-  <description>Cairn in Spring Boot: a client or a member, health, caches and ShedLock</description>
+  <description>Cairn in Spring Boot: a client or a member, health, caches, sessions and ShedLock</description>
 
   <properties>
     <cairn.module>io.cairn.spring</cairn.module>
@@ -24,6 +24,7 @@
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-health</artifactId><version>${spring-boot.version}</version><scope>provided</scope></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-actuator</artifactId><version>3.5.16</version><scope>provided</scope><exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions></dependency>
     <dependency><groupId>net.javacrumbs.shedlock</groupId><artifactId>shedlock-core</artifactId><version>${shedlock.version}</version><scope>provided</scope></dependency>
+    <dependency><groupId>org.springframework.session</groupId><artifactId>spring-session-core</artifactId><version>4.2.0</version><scope>provided</scope></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-node</artifactId><scope>provided</scope></dependency>
     <!-- The compiler wants the annotations that the classes of health have. -->
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-annotations</artifactId><version>2.23</version><scope>provided</scope></dependency>
@@ -32,6 +33,11 @@
     <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
     <dependency><groupId>net.jqwik</groupId><artifactId>jqwik</artifactId><scope>test</scope></dependency>
+    <!-- A web application with sessions, on nodes that can be killed. -->
+    <dependency><groupId>io.cairn</groupId><artifactId>cairn-test</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-session</artifactId><version>${spring-boot.version}</version><scope>test</scope></dependency>
+    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-tomcat</artifactId><version>${spring-boot.version}</version><scope>test</scope></dependency>
+    <dependency><groupId>org.springframework.security</groupId><artifactId>spring-security-core</artifactId><version>7.2.1</version><scope>test</scope></dependency>
     <!-- PageRequest, a common key of caches. -->
     <dependency><groupId>org.springframework.data</groupId><artifactId>spring-data-commons</artifactId><version>4.2.1</version><scope>test</scope><exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions></dependency>
     <!-- The cache that tests compare with. -->

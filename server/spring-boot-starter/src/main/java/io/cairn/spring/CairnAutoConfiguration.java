@@ -102,16 +102,21 @@ public class CairnAutoConfiguration {
   CairnCacheManager cacheManager(
       CairnClient client, CairnProperties properties, BeanFactory beans) {
     CairnProperties.Caches caches = properties.cache();
-    List<String> trusted = new ArrayList<>(caches.trustedPackages());
-    if (AutoConfigurationPackages.has(beans)) {
-      trusted.addAll(AutoConfigurationPackages.get(beans));
-    }
     return new CairnCacheManager(
         client,
         caches.prefix(),
         name -> timeToLive(caches, name),
-        new JavaSerialization(trusted),
+        JavaSerialization.ofCaches(withOwnPackages(caches.trustedPackages(), beans)),
         caches.deadline());
+  }
+
+  /** Adds the packages of the application. */
+  static List<String> withOwnPackages(List<String> packages, BeanFactory beans) {
+    List<String> all = new ArrayList<>(packages);
+    if (AutoConfigurationPackages.has(beans)) {
+      all.addAll(AutoConfigurationPackages.get(beans));
+    }
+    return all;
   }
 
   /** An environment variable can spell a cache's name only without case and dashes. */

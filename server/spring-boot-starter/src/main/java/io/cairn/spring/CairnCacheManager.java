@@ -80,7 +80,7 @@ public final class CairnCacheManager implements CacheManager, DisposableBean {
   }
 
   static Codec<Object> serialization() {
-    return new JavaSerialization(List.of());
+    return JavaSerialization.ofCaches(List.of());
   }
 
   @Override

@@ -21,6 +21,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param tokenFile has the token of the program's user, for nodes with an access file
  * @param insecure lets the token travel without TLS beyond loopback
  * @param cache Spring's caches
+ * @param session Spring Session's sessions
  * @param shedlock ShedLock's locks
  */
 @ConfigurationProperties("cairn")
@@ -34,6 +35,7 @@ public record CairnProperties(
     @Nullable Path tokenFile,
     boolean insecure,
     @DefaultValue Caches cache,
+    @DefaultValue Sessions session,
     @DefaultValue Shedlock shedlock) {
 
   /**
@@ -59,6 +61,18 @@ public record CairnProperties(
       @DefaultValue("1h") Duration timeToLive,
       @Nullable Map<String, Duration> timesToLive,
       @DefaultValue("2s") Duration deadline,
+      @DefaultValue List<String> trustedPackages) {}
+
+  /**
+   * The repository of Spring Session.
+   *
+   * @param enabled keeps the application's HTTP sessions in Cairn
+   * @param prefix of all their keys
+   * @param trustedPackages whose classes attributes may have, besides those of the application
+   */
+  public record Sessions(
+      boolean enabled,
+      @DefaultValue("spring-session/") String prefix,
       @DefaultValue List<String> trustedPackages) {}
 
   /**

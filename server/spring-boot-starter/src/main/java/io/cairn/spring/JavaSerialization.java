@@ -15,16 +15,15 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.ConfigurableObjectInputStream;
 import org.springframework.core.serializer.support.SerializationFailedException;
 import org.springframework.util.ClassUtils;
 
 /**
- * Java serialization with an allowlist, so that the right to write a cache's keys is not the right
- * to run any library's code. It reads the JDK's values, the classes of trusted packages, and the
- * classes that this process has written itself. A value of any other class is therefore a miss
- * until the process has cached one.
+ * Java serialization with an allowlist, so that the right to write a key is not the right to run
+ * any library's code. It reads the JDK's values, and the classes of trusted packages.
  */
 final class JavaSerialization implements Codec<Object> {
 
@@ -38,14 +37,43 @@ final class JavaSerialization implements Codec<Object> {
   /** A sparse hash table has more slots than its serialized form has bytes. */
   private static final int MAX_ELEMENTS_PER_BYTE = 8;
 
-  private static final Set<String> WRITTEN_CLASSES = ConcurrentHashMap.newKeySet();
+  /** What Spring's web framework and Spring Security put into sessions. */
+  private static final List<String> OF_SESSIONS =
+      List.of(
+          "jakarta.validation",
+          "java.net.URL",
+          "java.util.concurrent.atomic",
+          "org.springframework.context.support.DefaultMessageSourceResolvable",
+          "org.springframework.security",
+          "org.springframework.util",
+          "org.springframework.validation",
+          "org.springframework.web",
+          "sun.util.calendar.ZoneInfo");
+
+  private static final Set<String> CACHED_CLASSES = ConcurrentHashMap.newKeySet();
 
   private final @Nullable ClassLoader loader = ClassUtils.getDefaultClassLoader();
   private final List<String> trustedPackages;
+  private final boolean isOfCaches;
 
-  /** Trusts the subpackages of these packages too. */
-  JavaSerialization(Collection<String> trustedPackages) {
+  /** Trusts the subpackages of these packages too. A name may also be that of a class. */
+  private JavaSerialization(Collection<String> trustedPackages, boolean isOfCaches) {
     this.trustedPackages = List.copyOf(trustedPackages);
+    this.isOfCaches = isOfCaches;
+  }
+
+  /**
+   * Also reads the classes that this process has cached. A value of any other class is therefore a
+   * miss until the process has cached one.
+   */
+  static JavaSerialization ofCaches(Collection<String> trustedPackages) {
+    return new JavaSerialization(trustedPackages, true);
+  }
+
+  /** Refuses to write what it would not read, because a session cannot be computed again. */
+  static JavaSerialization ofSessions(Collection<String> trustedPackages) {
+    return new JavaSerialization(
+        Stream.concat(OF_SESSIONS.stream(), trustedPackages.stream()).toList(), false);
   }
 
   @Override
@@ -55,7 +83,12 @@ final class JavaSerialization implements Codec<Object> {
         new ObjectOutputStream(bytes) {
           @Override
           protected void annotateClass(Class<?> type) {
-            WRITTEN_CLASSES.add(type.getName());
+            if (isOfCaches) {
+              CACHED_CLASSES.add(type.getName());
+            } else if (!isTrusted(type.getName()) && !(value instanceof Throwable)) {
+              // Spring Security stores the exception of a failed login, whose cause can be any.
+              throw new SerializationFailedException(type.getName() + ": " + remedy() + ".");
+            }
           }
         }) {
       out.writeObject(value);
@@ -73,10 +106,7 @@ final class JavaSerialization implements Codec<Object> {
           protected Class<?> resolveClass(ObjectStreamClass type)
               throws IOException, ClassNotFoundException {
             if (!isTrusted(type.getName())) {
-              throw new InvalidClassException(
-                  type.getName(),
-                  "it is read once this instance has cached one, or if"
-                      + " cairn.cache.trusted-packages has its package");
+              throw new InvalidClassException(type.getName(), remedy());
             }
             return super.resolveClass(type);
           }
@@ -90,16 +120,22 @@ final class JavaSerialization implements Codec<Object> {
     }
   }
 
+  private String remedy() {
+    return isOfCaches
+        ? "it is read once this instance has cached one, or if cairn.cache.trusted-packages has its"
+            + " package"
+        : "a session may have it only if cairn.session.trusted-packages has its package";
+  }
+
   private boolean isTrusted(String name) {
     if (name.startsWith("[")) {
       return !name.endsWith(";") // of a primitive type
           || isTrusted(name.substring(name.indexOf('L') + 1, name.length() - 1).replace("[", ""));
     }
-    String home = ClassUtils.getPackageName(name);
-    return WRITTEN_CLASSES.contains(name)
-        || VALUE_PACKAGES.contains(home)
+    return (isOfCaches && CACHED_CLASSES.contains(name))
+        || VALUE_PACKAGES.contains(ClassUtils.getPackageName(name))
         || VALUE_CLASSES.contains(name)
-        || trustedPackages.stream().anyMatch(each -> (home + ".").startsWith(each + "."));
+        || trustedPackages.stream().anyMatch(each -> (name + ".").startsWith(each + "."));
   }
 
   /**

@@ -42,6 +42,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringApplication;
+import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.cache.autoconfigure.CacheManagerCustomizer;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -127,6 +128,7 @@ class StarterTest {
   private static ConfigurableApplicationContext start(String... properties) {
     SpringApplication application = new SpringApplication(Application.class);
     application.setRegisterShutdownHook(false);
+    application.setWebApplicationType(WebApplicationType.NONE);
     return application.run(Stream.of(properties).map(each -> "--" + each).toArray(String[]::new));
   }
 
