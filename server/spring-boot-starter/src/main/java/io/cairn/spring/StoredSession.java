@@ -27,8 +27,7 @@ record StoredSession(
     @Nullable String user,
     Map<String, byte[]> attributes) {
 
-  /** No UTF-8 begins with this byte, so the shell and its page do not show the value as text. */
-  private static final byte FORMAT = (byte) 0x81;
+  private static final byte FORMAT = 1;
 
   /** A longer timeout means no expiry, because nodes refuse a TTL of more than ten years. */
   private static final Duration LONGEST_TIMEOUT = Duration.ofDays(3000);
@@ -65,7 +64,6 @@ record StoredSession(
   byte[] encode() {
     ByteArrayDataOutput out = ByteStreams.newDataOutput();
     out.writeByte(FORMAT);
-    write(out, Codec.TEXT.encode(id));
     out.writeLong(created.toEpochMilli());
     out.writeLong(lastAccessed.toEpochMilli());
     out.writeLong(maxInactive.getSeconds());
@@ -74,11 +72,24 @@ record StoredSession(
     if (user != null) {
       write(out, Codec.TEXT.encode(user));
     }
+    out.writeInt(attributes.size());
     attributes.forEach((name, value) -> {
       write(out, Codec.TEXT.encode(name));
       write(out, value);
     });
+    write(out, inverted(Codec.TEXT.encode(id)));
     return out.toByteArray();
+  }
+
+  /**
+   * The id comes last, where lists of values cut it off, and is inverted, so that no dump shows it
+   * as text. This keeps it off screens, and is no encryption.
+   */
+  private static byte[] inverted(byte[] id) {
+    for (int i = 0; i < id.length; i++) {
+      id[i] = (byte) ~id[i];
+    }
+    return id;
   }
 
   private static void write(ByteArrayDataOutput out, byte[] bytes) {
@@ -92,15 +103,15 @@ record StoredSession(
       if (in.get() != FORMAT) {
         throw new IllegalStateException("A stored session has an unknown format.");
       }
-      String id = Codec.TEXT.decode(read(in));
       Instant created = Instant.ofEpochMilli(in.getLong());
       Instant lastAccessed = Instant.ofEpochMilli(in.getLong());
       Duration maxInactive = Duration.ofSeconds(in.getLong(), in.getInt());
       String user = in.get() == 0 ? null : Codec.TEXT.decode(read(in));
       Map<String, byte[]> attributes = new HashMap<>();
-      while (in.hasRemaining()) {
+      for (int left = in.getInt(); left > 0; left--) {
         attributes.put(Codec.TEXT.decode(read(in)), read(in));
       }
+      String id = Codec.TEXT.decode(inverted(read(in)));
       return new StoredSession(id, created, lastAccessed, maxInactive, user, attributes);
     } catch (BufferUnderflowException cutOff) {
       throw new IllegalStateException("A stored session is incomplete.", cutOff);

@@ -14,6 +14,7 @@ import io.cairn.client.CairnClient;
 import io.cairn.client.Codec;
 import io.cairn.client.DistributedKVStore;
 import io.cairn.client.InvalidRequestException;
+import io.cairn.client.VersionedValue;
 import io.cairn.node.CairnMember;
 import io.cairn.spring.SessionApplication.Browser;
 import java.io.Serializable;
@@ -124,7 +125,11 @@ class SessionTest {
   }
 
   private long ttlMillis(String key) {
-    return requireNonNull(store.client().get(key.getBytes(UTF_8))).ttlMillis();
+    return stored(key).ttlMillis();
+  }
+
+  private VersionedValue stored(String key) {
+    return requireNonNull(store.client().get(key.getBytes(UTF_8)));
   }
 
   @ParameterizedTest
@@ -207,7 +212,7 @@ class SessionTest {
     browser.visit("/login:ann");
     List<Supplier<String>> running =
         IntStream.range(0, 10).mapToObj(i -> browser.begin("/set:" + i + "/pause")).toList();
-    running.parallelStream().forEach(Supplier::get);
+    assertThat(running.parallelStream().map(Supplier::get)).hasSize(10);
     assertThat(browser.visit("/")).isEqualTo("[0, 1, 2, 3, 4, 5, 6, 7, 8, 9, " + LOGGED_IN + "]");
   }
 
@@ -245,7 +250,9 @@ class SessionTest {
     assertThat(other.findByIndexNameAndIndexValue("colour", "ann")).isEmpty();
     assertThat(store.keys())
         .hasSize(8)
-        .noneMatch(key -> key.contains("bob") || ids.stream().anyMatch(key::contains));
+        .noneMatch(key -> key.contains("bob") || ids.stream().anyMatch(key::contains))
+        .map(key -> new String(stored(key).value(), UTF_8))
+        .noneMatch(value -> ids.stream().anyMatch(value::contains));
 
     var registry = new SpringSessionBackedSessionRegistry<>(other);
     registry.getAllSessions("ann", false).getFirst().expireNow();
