@@ -16,12 +16,16 @@
 
   <dependencies>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-actuator</artifactId></dependency>
+    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-security</artifactId></dependency>
+    <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-web</artifactId></dependency>
+    <dependency><groupId>org.springframework.session</groupId><artifactId>spring-session-core</artifactId></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-spring-boot-starter</artifactId><version>${cairn.version}</version></dependency>
     <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-node</artifactId><version>${cairn.version}</version></dependency>
   </dependencies>
 
   <build>
     <sourceDirectory>${project.basedir}/../src/main/java</sourceDirectory>
+    <resources><resource><directory>${project.basedir}/../src/main/resources</directory></resource></resources>
     <plugins>
       <plugin><groupId>org.springframework.boot</groupId><artifactId>spring-boot-maven-plugin</artifactId></plugin>
     </plugins>

@@ -38,13 +38,19 @@ public class Program implements ApplicationRunner {
     this.context = context;
   }
 
-  /** {@code --data=FOLDER --cairn.endpoints=HOST:PORT --run=first|second}. */
+  /** The script {@code run} has the arguments. */
   public static void main(String[] arguments) {
-    SpringApplication.run(Program.class, arguments);
+    SpringApplication.run(Program.class, arguments)
+        .getBeanProvider(Login.class)
+        .ifAvailable(Login::check);
   }
 
   @Override
   public void run(ApplicationArguments arguments) throws ReflectiveOperationException {
+    if (!arguments.containsOption("run")) {
+      return;
+    }
+    check(!context.containsBean("cairnSessionRepository"), "sessions were not asked for");
     // The common pool's threads do not have the program's class loader as context loader.
     DistributedKVStore embedded =
         CompletableFuture.supplyAsync(
@@ -96,7 +102,7 @@ public class Program implements ApplicationRunner {
     return arguments.getOptionValues(name).get(0);
   }
 
-  private static void check(boolean holds, String otherwise) {
+  static void check(boolean holds, String otherwise) {
     if (!holds) {
       throw new IllegalStateException(otherwise);
     }
