@@ -21,6 +21,7 @@ from unittest import mock
 import cairn_client
 import grpc
 from cairn_client import CairnError
+from cairn_client import _wire as wire
 from interfaces import IS_ASYNCIO, _call, connect
 from standins import Balancer, Node, Operation, refuse
 
@@ -435,6 +436,23 @@ class Pipelines(Case):
         self.assertTrue(all(call.result() for call in calls))
 
 
+class Locks(Case):
+    def test_a_waiter_keeps_its_place_with_the_ticket(self):
+        def on_put(request, context):
+            waits.append(request.lock_wait.ticket if request.HasField("lock_wait") else None)
+            return (
+                wire.PutResponse(not_met=True, ticket=7)
+                if len(waits) == 1
+                else grant(request, context)
+            )
+
+        store, waits, grant = self.connect(), [], self.node.on_Put
+        self.node.on_Put = on_put
+        store.lock("lock", ttl=3600).release()
+        store.lock("lock", ttl=3600, wait=0).release()
+        self.assertEqual(waits, [0, 7, None])
+
+
 class Turns(Case):
     def add_in_threads(self, store, count, pause=lambda: None):
         def add(tx):
@@ -459,6 +477,25 @@ class Turns(Case):
 
         meet, has_met = threading.Barrier(30), threading.Event()
         self.assertLessEqual(self.add_in_threads(self.connect(), 30, meet_once), 2 * 30 + 5)
+
+    def test_a_transaction_that_has_had_a_conflict_is_not_overtaken(self):
+        def loses_once(tx):
+            if (found := tx.get("a")) == "1":
+                store.put("a", "2")
+            else:
+                later.append(self.pool.submit(store.transact, read, timeout=10**6))
+                has_begun.wait()
+                tx.get("b")
+            tx.put("a", found + "1")
+
+        def read(tx):
+            has_begun.set()
+            return tx.get("a")
+
+        store, later, has_begun = self.connect(), [], threading.Event()
+        with mock.patch("cairn_client._turns._PATIENCE_SECONDS", 10**6):
+            store.transact(loses_once)
+            self.assertEqual(later[0].result(), "21")
 
     def commit_slowly(self, store):
         """Starts a change of "a", which the node applies when the returned event is set."""
