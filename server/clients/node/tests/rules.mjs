@@ -485,6 +485,28 @@ describe('transactions of one client', () => {
 });
 
 describe('await using', () => {
+  test('releases a lock, whose waiter has kept its place with a ticket', async (t) => {
+    const node = await Node.start(t);
+    const store = connect(t, node);
+    const refuseOnce = () => (
+      delete node.Put,
+      { notMet: true, ticket: 7, found: { ttlMillis: 1000 } }
+    );
+    node.Put = refuseOnce;
+    {
+      await using lock = await store.lock('a', { ttlMillis: 600_000 });
+      assert(lock.held);
+    }
+    equal(
+      node.requests('Put').map(({ lockWait }) => Number(lockWait.ticket)),
+      [0, 7],
+    );
+    equal(node.requests('Delete').length, 1);
+    node.Put = refuseOnce;
+    await fails('LOCK_BUSY', store.lock('a', { waitMillis: 0 }));
+    assert(!node.requests('Put').at(-1).lockWait);
+  });
+
   test('closes a watch and a client', async (t) => {
     const node = await Node.start(t);
     const kept = connect(t, node);
