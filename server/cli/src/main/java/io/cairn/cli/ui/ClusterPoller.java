@@ -1,8 +1,11 @@
 package io.cairn.cli.ui;
 
+import io.cairn.api.Failure;
 import io.cairn.cli.cluster.ClusterReport;
 import io.cairn.cli.cluster.ClusterView;
+import io.cairn.cli.shell.CliException;
 import io.cairn.client.CairnClient;
+import io.cairn.client.CairnException;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.NodeDescription;
 import java.util.Comparator;
@@ -29,6 +32,11 @@ final class ClusterPoller implements AutoCloseable {
   /** The metadata of the last report, if a node has answered for it. Guarded by this. */
   private @Nullable DescribeResponse known;
 
+  /**
+   * Those of the nodes when some last answered, for the message that none does. Guarded by this.
+   */
+  private List<String> addresses = List.of();
+
   ClusterPoller(CairnClient client, Function<String, CairnClient> connect) {
     this.client = client;
     this.connect = connect;
@@ -40,9 +48,28 @@ final class ClusterPoller implements AutoCloseable {
         describeRecent()
             .map(this::ask)
             .filter(asked -> !asked.statuses().isEmpty())
-            .orElseGet(() -> ask(orKnown(client.describe())));
+            .orElseGet(() -> ask(orKnown(describeAny())));
     known = view.statuses().isEmpty() ? null : view.agreed();
+    if (known != null && known.getNodesCount() > 0) {
+      addresses = known.getNodesList().stream().map(NodeDescription::getClientAddress).toList();
+    }
     return ClusterReport.json(view.hasMetadata() ? view : view.withUnregistered(client));
+  }
+
+  /** The client tries all nodes, but its error names only the last one. */
+  private DescribeResponse describeAny() {
+    try {
+      return client.describe();
+    } catch (CairnException e) {
+      if (e.reason() != Failure.UNREACHABLE && e.reason() != Failure.DEADLINE_EXCEEDED) {
+        throw e;
+      }
+      String where = String.join(", ", addresses);
+      throw CliException.failed(
+          "No node answers%s. Start the nodes, or check the network to them. The last error: %s"
+              .formatted(where.isEmpty() ? "" : " at " + where, e.getMessage()),
+          e);
+    }
   }
 
   private ClusterView ask(DescribeResponse agreed) {
@@ -59,7 +86,7 @@ final class ClusterPoller implements AutoCloseable {
 
   /** Returns the newest metadata that can be found. */
   synchronized DescribeResponse describe() {
-    return describeRecent().orElseGet(client::describe);
+    return describeRecent().orElseGet(this::describeAny);
   }
 
   /**
@@ -94,9 +121,9 @@ final class ClusterPoller implements AutoCloseable {
     return old.toBuilder().clearController().build();
   }
 
-  private void keepOnly(List<String> addresses) {
+  private void keepOnly(List<String> kept) {
     for (String address : List.copyOf(nodes.keySet())) {
-      if (!addresses.contains(address)) {
+      if (!kept.contains(address)) {
         Objects.requireNonNull(nodes.remove(address)).close();
       }
     }

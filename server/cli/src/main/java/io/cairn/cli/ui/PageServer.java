@@ -3,11 +3,13 @@ package io.cairn.cli.ui;
 import com.google.common.net.InetAddresses;
 import io.cairn.api.Failure;
 import io.cairn.cli.shell.CliException;
+import io.cairn.cli.shell.ClientCommand;
 import io.cairn.cli.shell.Json;
 import io.cairn.cli.top.ClusterSample;
 import io.cairn.cli.top.TopReport;
 import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
+import io.cairn.client.UnavailableException;
 import io.cairn.node.metrics.HttpPort;
 import io.grpc.ManagedChannel;
 import java.io.IOException;
@@ -63,6 +65,11 @@ public final class PageServer implements AutoCloseable {
   private record Answer(int code, String type, String body) {
     static Answer json(String body) {
       return new Answer(200, "application/json", body);
+    }
+
+    /** For an address that a person may have typed. */
+    static Answer text(int code, String sentence) {
+      return new Answer(code, "text/plain", sentence + "\n");
     }
 
     static Answer error(int code, @Nullable String sentence) {
@@ -131,11 +138,16 @@ public final class PageServer implements AutoCloseable {
   private Answer answer(HttpPort.Exchange exchange) throws IOException {
     String path = exchange.uri().getRawPath();
     String host = exchange.hostOrNull();
-    if (host == null || !LOOPBACK.matcher(host).matches() || !hasSecret(path)) {
-      return Answer.error(403, "Open the whole address that `cairn ui` has printed.");
+    if (host == null || !LOOPBACK.matcher(host).matches() || !hasSecret(path + "/")) {
+      return Answer.text(
+          403, "Open the whole address that `cairn ui` has printed. Each start prints a new one.");
     }
     if (!exchange.method().equals("GET")) {
-      return Answer.error(405, "The page only reads.");
+      return Answer.text(405, "The page only reads.");
+    }
+    if (path.length() < root.length()) { // the last slash is missing
+      exchange.setHeader("Location", root);
+      return Answer.text(307, root);
     }
     String name = path.substring(root.length());
     try {
@@ -153,13 +165,21 @@ public final class PageServer implements AutoCloseable {
       return new Answer(
           502,
           "application/json",
-          Json.object(json ->
-              json.name("error").value(failed.getMessage()).name("isDenied").value(isDenied)));
+          Json.object(
+              json -> json.name("error").value(explain(failed)).name("isDenied").value(isDenied)));
     } catch (CliException failed) {
       return Answer.error(502, failed.sentence());
     } catch (IllegalArgumentException malformed) {
       return Answer.error(400, malformed.getMessage());
     }
+  }
+
+  private static String explain(CairnException failed) {
+    return failed instanceof UnavailableException
+        ? "The nodes with these keys do not serve them. See the top of this page for what to do,"
+            + " and then try again. The last error: "
+            + failed.getMessage()
+        : ClientCommand.explain(failed);
   }
 
   private String top() {
@@ -190,7 +210,8 @@ public final class PageServer implements AutoCloseable {
     Matcher file = FILE.matcher(name);
     try (InputStream in = file.matches() ? PageServer.class.getResourceAsStream(name) : null) {
       return in == null
-          ? Answer.error(404, "The page has no such file.")
+          ? Answer.text(
+              404, "The page has no such file. Open the address that `cairn ui` has printed.")
           : new Answer(
               200,
               TYPES.getOrDefault(file.group(1), "text/plain"),

@@ -6,6 +6,8 @@ const SHORTEST_MILLIS = 30_000;
 const LONGEST_MILLIS = 300_000;
 /** Points that are further apart are not joined: the page was hidden, or no node answered. */
 const GAP_MILLIS = 15_000;
+/** How far an arrow key moves the pointer. */
+const KEY_PIXELS = 10;
 const [LEFT, TOP, BOTTOM] = [46, 12, 102];
 
 const CHARTS = [
@@ -31,6 +33,13 @@ for (const chart of CHARTS) {
   chart.plot = chart.figure.appendChild(svg('svg', {'aria-hidden': true}));
   chart.plot.onpointermove = event => draw(Object.assign(chart, {pointer: event.offsetX}));
   chart.plot.onpointerleave = () => draw(Object.assign(chart, {pointer: undefined}));
+  chart.figure.tabIndex = 0;
+  chart.figure.onkeydown = ({key}) => {
+    const step = {ArrowLeft: -KEY_PIXELS, ArrowRight: KEY_PIXELS}[key];
+    const right = chart.plot.clientWidth;
+    if (step) draw(Object.assign(chart, {pointer: Math.min(right, Math.max(LEFT, (chart.pointer ?? right) + step))}));
+  };
+  chart.figure.onblur = chart.plot.onpointerleave;
   new ResizeObserver(() => draw(chart)).observe(chart.figure);
 }
 

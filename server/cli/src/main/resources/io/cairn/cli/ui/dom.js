@@ -11,15 +11,28 @@ export function el(kind, ...children) {
   return element;
 }
 
-/** Replaces the children only if they differ, so that the user can select text that stays the same. */
+/**
+ * Replaces the children only if they differ, so that the user can select text that stays the same. The focus moves
+ * from a replaced button to the new one with the same `name`.
+ */
 export function fill(parent, children) {
+  const focused = document.activeElement;
+  const hadFocus = parent.contains(focused);
   children.forEach((child, i) => {
     const old = parent.children[i];
     if (!old) parent.append(child);
     else if (!old.isEqualNode(child)) old.replaceWith(child);
   });
   while (parent.children.length > children.length) parent.lastElementChild.remove();
+  if (hadFocus && !focused.isConnected) {
+    const buttons = [...parent.querySelectorAll('button')];
+    (buttons.find(({name}) => name === focused.name) ?? buttons.at(-1))?.focus({preventScroll: true});
+  }
 }
+
+/** Unlike `disabled`, this lets a button keep the focus. Its handler must be set with `onPress`. */
+export const enable = (button, isEnabled) => { button.ariaDisabled = !isEnabled; };
+export const onPress = (button, action) => { button.onclick = () => { if (button.ariaDisabled !== 'true') action(); }; };
 
 export function styled(element, properties) {
   for (const [name, value] of Object.entries(properties)) element.style.setProperty(name, value);
@@ -41,7 +54,7 @@ const NEW_ADDRESS = 'Each start of `cairn ui` prints a new address in its termin
 export async function ask(path, query = {}) {
   const fail = (sentence, flags) => { throw Object.assign(new Error(sentence), flags); };
   const lost = ({name}) => (name === 'TimeoutError'
-    ? fail('`cairn ui` does not answer. It may be suspended.')
+    ? fail('`cairn ui` does not answer. It may be suspended: look at its terminal.')
     : fail(`The command that serves this page has ended, or cannot be reached. ${NEW_ADDRESS}`, {isGone: true}));
   const response = await fetch(`${path}?${new URLSearchParams(query)}`, {signal: AbortSignal.timeout(TIMEOUT_MILLIS)})
     .catch(lost);

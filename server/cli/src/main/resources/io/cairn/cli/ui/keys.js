@@ -1,109 +1,126 @@
-// The browser for keys. Keys and values arrive escaped, as `cairn scan` prints them.
-import {$, ask, el, fact} from './dom.js';
+// The browser for keys: one page of the list, and the key that is open.
+import {$, ask, el, enable, fact, onPress} from './dom.js';
+import {distinct, text} from './text.js';
 import {bytes, dateAndTime, duration, moment} from './units.js';
+import {go, onChange, view} from './view.js';
 
-let range = {};
-/** For each page up to the one that is shown, the id of the key after which it begins. */
-let pages = [''];
-let lastId;
+const FIRST_PAGE = {after: '', upTo: ''};
+
+let shown = [];
 let newestRequest = 0;
 let newestEntryRequest = 0;
 let typing;
+/** The address that typing has led to. Further typing amends it, so that Back does not stop at each letter. */
+let typedAddress;
 let countdown;
 
-function browse(newRange) {
-  clearTimeout(typing);
-  range = newRange;
-  pages = [''];
-  showKeys();
-}
-
 export function browseBetween(from, before) {
-  $('#prefix').value = '';
-  browse({from, before});
+  go({prefix: '', from, before, ...FIRST_PAGE});
+  $('#prefix').focus({preventScroll: true});
   $('#browser').scrollIntoView({behavior: 'smooth'});
 }
 
-const search = () => browse({prefix: $('#prefix').value});
+function search() {
+  clearTimeout(typing);
+  const prefix = $('#prefix').value;
+  if (prefix === view.prefix) return showKeys();
+  go({prefix, ...FIRST_PAGE}, {amends: location.href === typedAddress});
+  typedAddress = location.href;
+}
+
 $('#prefix').oninput = () => { clearTimeout(typing); typing = setTimeout(search, 200); };
 $('#browser form').onsubmit = event => { event.preventDefault(); search(); };
-$('#next').onclick = () => { pages.push(lastId); showKeys(); };
-$('#previous').onclick = () => { pages.pop(); showKeys(); };
+$('#all-keys').onclick = () => { go({from: '', before: '', ...FIRST_PAGE}); $('#prefix').focus(); };
+onPress($('#next'), () => go({...FIRST_PAGE, after: shown.at(-1)?.id ?? ''}));
+onPress($('#previous'), () => go({...FIRST_PAGE, upTo: shown[0]?.id ?? ''}));
+$('#entry').onclose = () => { if (!$('#entry').open) go({key: ''}); };
+onChange(['prefix'], showPrefix);
+onChange(['prefix', 'from', 'before', 'after', 'upTo'], showKeys);
+onChange(['key'], showEntry);
+showPrefix();
+showKeys();
+showEntry();
+
+function showPrefix() {
+  clearTimeout(typing);
+  if ($('#prefix').value !== view.prefix) $('#prefix').value = view.prefix;
+}
 
 export async function showKeys() {
   const request = ++newestRequest;
-  $('#next').disabled = $('#previous').disabled = true;
-  $('#keys-note').className = '';
-  $('#keys-note').textContent = 'Reading…';
+  const {prefix, from, before, after, upTo} = view;
+  showRange();
+  enable($('#next'), false);
+  enable($('#previous'), false);
+  note('', 'Reading…');
   $('#keys').classList.add('replaced');
-  const {entries = [], more, isNarrowed, error} = await ask('keys', {...range, after: pages.at(-1)})
+  const {entries = [], more, hasPrevious, isNarrowed, hint, error} = await ask('keys', {prefix, from, before, after, upTo})
     .catch(failure => ({error: failure.message}));
   if (request !== newestRequest) return;
-  lastId = entries.at(-1)?.id;
-  $('#keys tbody').replaceChildren(...entries.map(row));
+  shown = entries;
+  const keys = distinct(entries.map(entry => entry.key));
+  $('#keys tbody').replaceChildren(...entries.map((entry, i) => row(entry, keys[i])));
   $('#keys').classList.remove('replaced');
   $('#keys').hidden = entries.length === 0;
-  $('#next').disabled = !more;
-  $('#previous').disabled = pages.length === 1;
-  $('#keys-note').className = error ? 'bad' : '';
+  enable($('#next'), more);
+  enable($('#previous'), error ? after !== '' || upTo !== '' : hasPrevious);
   const [some, none] = isNarrowed
     ? ['Only the keys that you may read are shown.', 'There are no keys here that you may read.']
     : ['', 'There are no keys here.'];
-  $('#keys-note').textContent = error ?? `${entries.length > 0 ? some : none} Read at ${dateAndTime(Date.now())}.`;
+  if (error) note('bad', error);
+  else note('', `${entries.length > 0 ? some : `${none} ${hint ?? ''}`} Read at ${dateAndTime(Date.now())}.`);
 }
 
-/** Removes all keys and values from the page, also those that are on their way. */
+function note(tone, sentences) {
+  $('#keys-note').className = tone;
+  $('#keys-note').textContent = sentences;
+}
+
+function showRange() {
+  const [from, before] = distinct([view.from, view.before]);
+  $('#range').hidden = view.from === '' && view.before === '';
+  $('#range p').replaceChildren(
+    'Only keys', ...view.from ? [' from ', from] : [], ...view.before ? [' up to ', before] : []);
+}
+
+/** Removes all keys and values from the page, also those that are on their way. The view must be empty. */
 export function forgetKeys() {
   newestRequest++;
-  newestEntryRequest++;
-  clearTimeout(typing);
-  range = {};
-  pages = [''];
-  lastId = undefined;
-  $('#prefix').value = '';
+  shown = [];
+  showPrefix();
   $('#keys tbody').replaceChildren();
-  $('#entry > div').replaceChildren();
-  $('#entry').close();
 }
 
-function row(entry) {
+function row(entry, key) {
   const tr = el('tr',
-    el('td', text('code', entry.key, entry.keyIsCut)), el('td.soft', text('code', entry.value, entry.valueIsCut)),
+    el('td', el('button.plain', key)), el('td.soft', text('code', entry.value, entry.valueIsCut)),
     el('td.number', bytes(entry.bytes)), el('td.number.soft', moment(entry.modifiedMillis)));
-  tr.tabIndex = 0;
-  tr.onclick = () => open(entry.id);
-  tr.onkeydown = event => {
-    if (event.key !== 'Enter') return;
-    event.preventDefault(); // or it would also press the dialog's button
-    open(entry.id);
-  };
+  tr.onclick = () => go({key: entry.id});
   return tr;
 }
 
-/** Colours the escapes. In a block, an escaped line feed also ends the line. */
-export function text(tag, escaped, isCut) {
-  const element = el(tag);
-  escaped.split(/((?:\\x..|\\[^n])+|\\n)/).forEach((part, i) => {
-    element.append(i % 2 === 0 ? part : el('span.escape', part, tag === 'pre' && part === '\\n' && el('br')));
-  });
-  if (isCut) element.append(el('span.escape', '…'));
-  return element;
-}
-
-async function open(id) {
+async function showEntry() {
   const request = ++newestEntryRequest;
-  const entry = await ask('value', {id}).catch(failure => ({error: failure.message}));
+  const content = $('#entry > div');
+  clearInterval(countdown);
+  if (view.key === '') {
+    content.replaceChildren();
+    return $('#entry').close();
+  }
+  content.replaceChildren(el('p.soft', 'Reading…'));
+  if (!$('#entry').open) $('#entry').showModal();
+  const entry = await ask('value', {id: view.key}).catch(failure => ({error: failure.message}));
   if (request !== newestEntryRequest) return;
-  $('#entry > div').replaceChildren(...entry.id === undefined ? [el('p', entry.error ?? 'The key no longer exists.')] : [
-    text('pre', entry.key, entry.keyIsCut),
+  const block = (escaped, isCut) => Object.assign(text('pre', escaped, isCut), {tabIndex: 0});
+  content.replaceChildren(...entry.id === undefined ? [el('p', entry.error ?? 'The key no longer exists.')] : [
+    block(entry.key),
     el('dl',
       fact('Value', bytes(entry.bytes) + (entry.valueIsCut ? ', shown in part' : '')), fact('Version', entry.version),
       fact('Changed', dateAndTime(entry.modifiedMillis)),
       fact('Expires', entry.ttlMillis ? expiry(Date.now() + entry.ttlMillis) : 'never'),
       fact('Read', dateAndTime(Date.now()))),
-    text('pre', entry.value, entry.valueIsCut),
+    block(entry.value, entry.valueIsCut),
   ]);
-  if (!$('#entry').open) $('#entry').showModal();
 }
 
 /** Returns an element that counts down to a time. */
@@ -113,7 +130,6 @@ function expiry(time) {
     const left = time - Date.now();
     element.textContent = `${left > 0 ? `in ${duration(left)},` : 'was due'} at ${dateAndTime(time)}`;
   };
-  clearInterval(countdown);
   countdown = setInterval(update, 1000);
   update();
   return element;

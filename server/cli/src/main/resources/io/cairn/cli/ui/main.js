@@ -7,6 +7,7 @@ import {showLinks} from './links.js';
 import {showShards} from './shards.js';
 import {forgetSample} from './top.js';
 import {about, bytes, clock, count, duration, moment, short, sum, total} from './units.js';
+import {forgetView} from './view.js';
 
 const PAUSE_MILLIS = 1000;
 /** Each refusal is a line in the audit log of every node. */
@@ -56,7 +57,7 @@ async function poll() {
 /** Does not wait for a request to fail: a command that is suspended accepts it, and never answers. */
 function checkAge() {
   if (!is('stale') && Date.now() - answerTime > OLD_MILLIS) {
-    showOld('No answer.', 'Either the nodes do not answer, or `cairn ui` is suspended.');
+    showOld('No answer.', 'Check that the nodes run, and that `cairn ui` is not suspended. The page keeps asking.');
   }
 }
 
@@ -74,6 +75,7 @@ function showOld(headline, reason) {
 /** Leaves no key or value on the page. The bounds of shards are keys too. */
 function forget() {
   document.body.classList.add('gone');
+  forgetView();
   forgetKeys();
   forgetSample();
   showShards([]);
@@ -175,7 +177,6 @@ function addEvent(sentence) {
   $('#events').children[MOST_EVENTS]?.remove();
 }
 
-showKeys();
 poll();
 setInterval(checkAge, PAUSE_MILLIS / 2);
 document.onvisibilitychange = checkAge;

@@ -1,7 +1,9 @@
 // Shows the shards: the map of the key space, the chosen shard and the table.
 import {$, dot, el, fill, nodeHue, styled} from './dom.js';
 import {browseBetween} from './keys.js';
+import {distinct} from './text.js';
 import {about, bytes, count, figure, several, sum} from './units.js';
+import {go, onChange, view} from './view.js';
 
 const LISTED = 8;
 const TROUBLES = ['', 'degraded', 'not writable', 'not served'];
@@ -12,7 +14,6 @@ const LABEL_PIXELS = 70;
 const MANY = 60;
 
 let shards = [];
-let chosen;
 let pointedAt;
 let listsAll = false;
 /** The tiles by shard. They are kept, so that their bars move smoothly. */
@@ -30,10 +31,36 @@ const load = shard => figure(shard.load, rate => `${count(rate)}/s`);
 /** Names a figure that is unknown, where no column heading does. */
 const named = (name, text) => (text === 'unknown' ? `${name} unknown` : text);
 const shardAt = event => event.target.closest('[data-shard]')?.dataset.shard;
+const indexOf = id => shards.findIndex(shard => `${shard.id}` === id);
+
+function choose(id) {
+  pointedAt = undefined;
+  go({shard: `${id ?? ''}`}, {amends: true});
+}
 
 $('#map').onpointerover = event => { pointedAt = shardAt(event); drawChosen(); };
 $('#map').onpointerleave = () => { pointedAt = undefined; drawChosen(); };
-$('#map').onclick = $('#shards').onclick = event => { chosen = shardAt(event); showShards(shards); };
+$('#map').onclick = event => choose(shardAt(event));
+$('#map').onkeydown = event => {
+  const at = indexOf(shardAt(event));
+  const next = shards[{
+    ArrowLeft: at - 1, ArrowUp: at - 1, ArrowRight: at + 1, ArrowDown: at + 1, Home: 0, End: shards.length - 1,
+    Enter: at, ' ': at,
+  }[event.key]];
+  if (!next || event.altKey || event.metaKey) return; // with those, the arrows are Back and Forward
+  event.preventDefault();
+  choose(next.id);
+  tiles.get(next.id).focus();
+};
+$('#shards').onclick = event => {
+  choose(shardAt(event));
+  if (event.target.closest('button')) $('#chosen button').focus();
+};
+$('#chosen').onclick = event => {
+  const at = indexOf(shardAt(event));
+  if (at >= 0) browseBetween(shards[at].start, shards[at + 1]?.start ?? '');
+};
+onChange(['shard'], () => showShards(shards));
 $('#all-shards').onclick = () => { listsAll = !listsAll; drawTable(); };
 new ResizeObserver(() => requestAnimationFrame(drawMap)).observe($('#map'));
 
@@ -74,6 +101,7 @@ function drawMap() {
   const fullLoad = Math.max(LEAST_FULL_LOAD, ...shards.map(shard => shard.load ?? 0));
   const hasLabels = height > LABEL_PIXELS + 15;
   const gone = new Set(tiles.keys());
+  const tabStop = shards[Math.max(0, indexOf(view.shard))];
   rows.forEach((row, r) => {
     const pixelsPerWeight = width / sum(row.map(({weight}) => weight));
     let left = 0;
@@ -83,7 +111,11 @@ function drawMap() {
       const pixels = weight * pixelsPerWeight;
       const isLabelled = hasLabels && pixels > 64;
       tile.dataset.shard = shard.id;
-      tile.className = `tile ${tone(shard)}${isLabelled ? ' labelled' : ''}${`${shard.id}` === chosen ? ' chosen' : ''}`;
+      tile.className = `tile ${tone(shard)}${isLabelled ? ' labelled' : ''}`;
+      Object.assign(tile, {
+        role: 'radio', ariaChecked: `${shard.id}` === view.shard, tabIndex: shard === tabStop ? 0 : -1,
+        title: `Shard ${shard.id}, from ${start(shard)}`,
+      });
       styled(tile, {
         '--hue': nodeHue(shard.leader),
         left: `${Math.round(left)}px`, width: `${Math.round(left + pixels) - Math.round(left)}px`,
@@ -107,14 +139,14 @@ function drawMap() {
 }
 
 function drawChosen() {
-  const at = shards.findIndex(({id}) => `${id}` === (pointedAt ?? chosen));
+  const at = indexOf(pointedAt ?? view.shard);
   const shard = shards[at];
-  if (!shard) return fill($('#chosen'), [el('span.soft', 'Point at a shard to see more. Click it to reach its keys.')]);
+  if (!shard) return fill($('#chosen'), [el('span.soft', 'Choose a shard, by a click or the arrow keys, to reach its keys.')]);
   const browse = el('button', 'Browse its keys');
   browse.dataset.shard = shard.id;
-  browse.onclick = () => browseBetween(shard.start, shards[at + 1]?.start ?? '');
+  const [first, end] = distinct([start(shard), shards[at + 1]?.start ?? '(last key)']);
   fill($('#chosen'), [
-    el('b', `Shard ${shard.id}`), el('code', start(shard), el('span.soft', ' to '), shards[at + 1]?.start ?? '(last key)'),
+    el('b', `Shard ${shard.id}`), el('span.bounds', first, el('span.soft', ' to '), end),
     leader(shard), el('span', ...replicas(shard)),
     el('span.soft', [
       named('size', size(shard)), named('keys', figure(shard.keys, keys => `${about(keys)} keys`)),
@@ -137,9 +169,12 @@ function replicas(shard) {
 function drawTable() {
   const sorted = shards.toSorted((a, b) =>
     TROUBLES.indexOf(b.trouble) - TROUBLES.indexOf(a.trouble) || (b.load ?? 0) - (a.load ?? 0));
-  fill($('#shards tbody'), (listsAll ? sorted : sorted.slice(0, LISTED)).map(shard => {
+  const listed = listsAll ? sorted : sorted.slice(0, LISTED);
+  const starts = distinct(listed.map(start));
+  fill($('#shards tbody'), listed.map((shard, i) => {
+    const button = Object.assign(el('button.plain', shard.id), {name: shard.id, ariaLabel: `Choose shard ${shard.id}`});
     const row = el('tr',
-      el('td', shard.id), el('td.wide', el('code', start(shard))), el('td.leader', leader(shard)),
+      el('td', button), el('td.wide', starts[i]), el('td.leader', leader(shard)),
       el('td', ...replicas(shard)), el('td.number', size(shard)), el('td.number', load(shard)),
       el('td', state(shard)));
     row.dataset.shard = shard.id;

@@ -1,12 +1,12 @@
 // The busiest keys, prefixes and callers, as `cairn top -o json` reports them. The nodes sample only on request.
-import {$, ask, el} from './dom.js';
-import {text} from './keys.js';
+import {$, ask, el, enable, onPress} from './dom.js';
+import {text} from './text.js';
 import {bytes, dateAndTime, several, short} from './units.js';
 
 let isForgotten = false;
 
-$('#sample').onclick = async () => {
-  $('#sample').disabled = true;
+onPress($('#sample'), async () => {
+  enable($('#sample'), false);
   isForgotten = false;
   $('#busiest').replaceChildren();
   note('', 'Sampling…');
@@ -20,9 +20,9 @@ $('#sample').onclick = async () => {
   } catch (failure) {
     note('bad', failure.message);
   } finally {
-    $('#sample').disabled = false;
+    enable($('#sample'), true);
   }
-};
+});
 
 /** Removes the sample from the page, also one that is on its way. */
 export function forgetSample() {

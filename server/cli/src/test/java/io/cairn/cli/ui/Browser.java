@@ -1,5 +1,6 @@
 package io.cairn.cli.ui;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.gson.Gson;
@@ -31,6 +32,34 @@ final class Browser implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final Pattern LISTENING = Pattern.compile("DevTools listening on (ws:\\S+)\\s");
   private static final Gson GSON = new Gson();
+
+  private static final Map<String, Integer> KEY_CODES =
+      Map.of("Tab", 9, "Enter", 13, "Escape", 27, "ArrowRight", 39);
+
+  /** A canvas mixes the colours, because backgrounds may be translucent. */
+  private static final String FAINT_TEXTS =
+      """
+      {
+        const pen = new OffscreenCanvas(1, 1).getContext('2d', {willReadFrequently: true});
+        const paint = (colour, opacity) => {
+          Object.assign(pen, {fillStyle: colour, globalAlpha: opacity}).fillRect(0, 0, 1, 1);
+          const [r, g, b] = [...pen.getImageData(0, 0, 1, 1).data].map(c => c / 255)
+            .map(c => (c <= 0.04045 ? c / 12.92 : ((c + 0.055) / 1.055) ** 2.4));
+          return 0.2126 * r + 0.7152 * g + 0.0722 * b + 0.05;
+        };
+        const styles = e => (e ? [...styles(e.parentElement), getComputedStyle(e)] : []);
+        [...document.querySelectorAll('body *:not([aria-disabled=true])')]
+          .filter(e => e.checkVisibility() && [...e.childNodes].some(child => child.data?.trim()))
+          .flatMap(e => {
+            const all = styles(e);
+            const behind = all.map(style => paint(style.backgroundColor, 1)).at(-1);
+            const colour = all.at(-1)[e instanceof SVGElement ? 'fill' : 'color'];
+            const text = paint(colour, all.reduce((product, style) => product * style.opacity, 1));
+            const contrast = Math.max(text / behind, behind / text);
+            return contrast < 4.5 ? [`${e.textContent}: ${contrast.toFixed(2)}`] : [];
+          });
+      }
+      """;
 
   private final Process process;
   private final Path log;
@@ -123,6 +152,42 @@ final class Browser implements AutoCloseable {
   void type(String selector, String text) throws InterruptedException {
     run("document.querySelector(%s).focus()".formatted(GSON.toJson(selector)));
     call("Input.insertText", Map.of("text", text));
+  }
+
+  /** Presses and releases keys by their names, such as Tab, Enter or ArrowRight. */
+  void press(String... keys) throws InterruptedException {
+    for (String key : keys) {
+      int code = Objects.requireNonNull(KEY_CODES.get(key));
+      String text = key.equals("Enter") ? "\r" : "";
+      for (String type : List.of("keyDown", "keyUp")) {
+        call(
+            "Input.dispatchKeyEvent",
+            Map.of("type", type, "key", key, "windowsVirtualKeyCode", code, "text", text));
+      }
+    }
+  }
+
+  /** Presses Tab until the focus is on an element that a CSS selector finds. */
+  void tabTo(String selector) throws InterruptedException {
+    for (int presses = 0; texts(selector + ":focus").isEmpty(); presses++) {
+      assertThat(presses).as("presses of Tab to reach %s", selector).isLessThan(100);
+      press("Tab");
+    }
+  }
+
+  void back() throws InterruptedException {
+    run("history.back()");
+  }
+
+  /** Returns when the old document is gone. */
+  void reload() throws InterruptedException {
+    run("document.body.replaceChildren()");
+    call("Page.reload", Map.of());
+  }
+
+  /** Returns the visible texts whose contrast is below the 4.5 of WCAG's level AA. */
+  List<String> faintTexts() throws InterruptedException {
+    return List.of(GSON.fromJson(run(FAINT_TEXTS).get("value"), String[].class));
   }
 
   /** Returns the exceptions that the page has not caught. */

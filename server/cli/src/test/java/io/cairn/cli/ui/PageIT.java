@@ -3,11 +3,14 @@ package io.cairn.cli.ui;
 import static io.cairn.cli.ui.ScriptedCluster.State.DOWN;
 import static io.cairn.cli.ui.ScriptedCluster.State.STARTING;
 import static io.cairn.cli.ui.ScriptedCluster.State.UP;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.cairn.cli.Programs;
 import io.cairn.cli.TestShell;
+import io.cairn.client.CairnClient;
 import io.cairn.client.CairnException;
+import io.cairn.client.Tuple;
 import io.cairn.node.CairnNode;
 import io.cairn.node.TestNodes;
 import io.cairn.rig.LocalNodes;
@@ -18,6 +21,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -92,6 +96,7 @@ class PageIT {
         SoftAssertions softly = new SoftAssertions();
         softly.assertThat(page.texts("#lag b")).containsExactly("unknown");
         softly.assertThat(page.texts(".replica.in-sync")).containsExactly("1");
+        assertReadable(page);
 
         cluster.set(DOWN, DOWN, DOWN);
         await(() -> assertThat(page.texts("h1")).containsExactly("No answer."));
@@ -138,10 +143,13 @@ class PageIT {
         await(() -> assertThat(page.texts("h1")).containsExactly("All is well."));
 
         signal("-STOP", ui);
+        page.click("#keys tbody tr");
+        assertThat(page.texts("dialog[open] p")).containsExactly("Reading…");
         await(() -> {
           assertThat(page.texts("h1")).containsExactly("No answer.");
           assertThat(page.texts(".card > .as-of")).hasSameSizeAs(page.texts(".card"));
         });
+        assertReadable(page);
         signal("-CONT", ui);
         await(() -> {
           assertThat(page.texts("h1")).containsExactly("All is well.");
@@ -161,6 +169,103 @@ class PageIT {
       }
     } finally {
       LocalNodes.delete(folder);
+    }
+  }
+
+  @Test
+  void theKeyboardReachesTheKeysAndTheUrlKeepsTheView() throws Exception {
+    String tenant = "tenant/123e4567-e89b-12d3-a456-426614174000/sessions/";
+    try (Browser page = new Browser(Programs.require("chromium"), folder);
+        CairnNode node =
+            io.cairn.cli.TestNode.start(folder.resolve("data"), Map.of("split-keys", "m,t"));
+        CairnClient client = CairnClient.connect(TestNodes.address(node));
+        PageServer server =
+            PageServer.start(
+                0,
+                client,
+                _ -> CairnClient.connect(TestNodes.address(node)),
+                _ -> TestNodes.channel(node))) {
+      for (int i = 10; i < 35; i++) {
+        client.put(("m" + i).getBytes(UTF_8), new byte[0]);
+      }
+      for (int i = 8; i < 11; i++) {
+        client.put(Tuple.of("user", i, "<b>\u202e").pack(), new byte[0]);
+        client.put((tenant + i).getBytes(UTF_8), new byte[0]);
+        client.put((tenant + "x".repeat(400) + i + "y".repeat(400)).getBytes(UTF_8), new byte[0]);
+      }
+      client.put(Tuple.of("user\0s").pack(), new byte[0]);
+      page.open(server.address().replaceFirst("/$", ""));
+      await(() -> assertThat(page.texts(".tile")).hasSize(3));
+
+      aShardIsBrowsedWithTheKeyboard(page);
+      theUrlKeepsTheView(page);
+      aShardKeepsTheFocusWhileItsRowChanges(page, client);
+
+      page.tabTo("#all-keys");
+      page.press("Enter");
+      page.type("#prefix", "(\"user\")");
+      awaitPage(page, "(\"user\", 8, \"<b>\\u202e\")", "(\"user\", 10, \"<b>\\u202e\")");
+      assertReadable(page);
+      page.back();
+      awaitPage(page, "(\"user\", 8, \"<b>\\u202e\")", "m25");
+      page.type("#prefix", "tenant/");
+      await(() -> assertThat(page.texts("#keys .key")).hasSize(6).doesNotHaveDuplicates());
+      assertThat(page.texts("#keys .key")).allMatch(key -> key.length() < 200);
+      assertThat(page.width("#keys .key")).isLessThanOrEqualTo(page.width("#keys td"));
+      assertThat(page.exceptions()).isEmpty();
+    } finally {
+      LocalNodes.delete(folder);
+    }
+  }
+
+  private static void aShardIsBrowsedWithTheKeyboard(Browser page) throws InterruptedException {
+    page.tabTo(".tile");
+    page.press("ArrowRight", "Tab", "Enter");
+    awaitPage(page, "m10", "m29");
+    page.tabTo("#next");
+    page.press("Enter");
+    awaitPage(page, "m30", "m34");
+    assertThat(page.texts(":focus")).containsExactly("Next");
+    page.press("Tab", "Tab", "Enter");
+    await(() -> assertThat(page.texts("dialog[open] pre")).containsExactly("m30", ""));
+  }
+
+  private static void theUrlKeepsTheView(Browser page) throws InterruptedException {
+    page.reload();
+    await(() -> assertThat(page.texts("dialog[open] pre")).containsExactly("m30", ""));
+    page.back();
+    await(() -> assertThat(page.texts("dialog[open]")).isEmpty());
+    page.click("#look");
+    awaitPage(page, "m30", "m34");
+    assertThat(page.texts("#range:not([hidden]) p")).containsExactly("Only keys from m up to t");
+    await(() -> assertThat(page.texts("#chosen code")).containsExactly("m", "t"));
+    page.click("#previous");
+    awaitPage(page, "m10", "m29");
+    page.back();
+    awaitPage(page, "m30", "m34");
+  }
+
+  private static void aShardKeepsTheFocusWhileItsRowChanges(Browser page, CairnClient client)
+      throws InterruptedException {
+    page.tabTo("#shards button[name='2']");
+    await(() -> {
+      client.multiGet(Collections.nCopies(100, "z".getBytes(UTF_8)));
+      assertThat(page.texts("#shards button")).startsWith("2"); // as the busiest
+    });
+    page.press("Enter");
+    assertThat(page.texts("#chosen b, :focus")).containsExactly("Shard 2", "Browse its keys");
+  }
+
+  private static void awaitPage(Browser page, String first, String last) {
+    await(
+        () -> assertThat(page.texts("#keys:not(.replaced) .key")).startsWith(first).endsWith(last));
+  }
+
+  /** Checks the contrast in both themes. */
+  private static void assertReadable(Browser page) throws InterruptedException {
+    for (int theme = 0; theme < 2; theme++) {
+      assertThat(page.faintTexts()).isEmpty();
+      page.click("#theme");
     }
   }
 

@@ -1,5 +1,6 @@
 package io.cairn.cli.ui;
 
+import static io.cairn.cli.ui.ScriptedCluster.State.DOWN;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -16,6 +17,9 @@ import io.cairn.node.TestNodes;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -158,6 +162,12 @@ class PageServerTest {
       assertThat(keys.list(Map.of("after", last)))
           .contains("d/15", "d/24", "\"more\":false")
           .doesNotContain("b/", "d/14");
+      assertThat(
+              keys.list(
+                  Map.of("upTo", Base64.getUrlEncoder().encodeToString("d/20".getBytes(UTF_8)))))
+          .containsSubsequence("b/15", "b/24", "d/10", "d/19", "\"hasPrevious\":true")
+          .doesNotContain("b/14", "d/20");
+      assertThat(keys.list(Map.of("prefix", "d/", "before", "c"))).contains("[]");
       assertThat(keys.list(Map.of("from", "b/20", "before", "c")))
           .contains("b/20", "b/24")
           .doesNotContain("b/19", "d/");
@@ -175,7 +185,7 @@ class PageServerTest {
     JsonObject listed = first(json("keys?prefix=%5Cxff"), "entries");
     JsonObject opened = json("value?id=" + listed.get("id").getAsString());
 
-    assertThat(listed.get("key").getAsString()).isEqualTo("\\xff" + "\\x00".repeat(255));
+    assertThat(listed.get("key").getAsString()).isEqualTo("\\xff" + "\\x00".repeat(key.length - 1));
     assertThat(listed.get("value").getAsString()).isEqualTo("€".repeat(85));
     assertThat(opened.get("value").getAsString()).isEqualTo("€".repeat(21_845));
     assertThat(opened.get("valueIsCut").getAsBoolean()).isTrue();
@@ -193,6 +203,46 @@ class PageServerTest {
     assertThat(taken.exitCode()).isEqualTo(ExitCode.FAILED);
     assertThat(taken.err()).contains("Port " + page.getPort() + " cannot be used");
     assertThat(new TestShell().run("ui", "--port", "70000").exitCode()).isEqualTo(ExitCode.USAGE);
+  }
+
+  @Test
+  void anAddressThatIsNotWholeLeadsToThePageOrToASentence() throws IOException {
+    String root = page.getPath();
+
+    assertThat(request("GET", root.substring(0, root.length() - 1), "localhost"))
+        .startsWith("HTTP/1.1 307")
+        .containsIgnoringCase("location: " + root);
+    assertThat(request("GET", root.substring(0, root.length() - 2), "localhost"))
+        .startsWith("HTTP/1.1 403")
+        .contains("text/plain", "Open the whole address")
+        .doesNotContain(root);
+  }
+
+  @Test
+  void ifNoNodeAnswersThePageSaysWhatToDo() throws Exception {
+    try (ScriptedCluster cluster = new ScriptedCluster();
+        CairnClient any = onceTo(cluster.endpoints());
+        PageServer own =
+            PageServer.start(0, any, PageServerTest::onceTo, _ -> TestNodes.channel(node))) {
+      assertThat(fetch(own, "cluster")).contains("All is well.");
+      cluster.set(DOWN, DOWN, DOWN);
+
+      assertThat(fetch(own, "cluster"))
+          .contains(
+              "No node answers at " + cluster.endpoints().replace(",", ", ") + ". Start the nodes");
+      assertThat(fetch(own, "keys")).contains("do not serve them", "what to do");
+    }
+  }
+
+  private static String fetch(PageServer from, String name) throws Exception {
+    try (HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
+      HttpRequest request = HttpRequest.newBuilder(URI.create(from.address() + name)).build();
+      return http.send(request, BodyHandlers.ofString()).body();
+    }
+  }
+
+  private static CairnClient onceTo(String endpoints) {
+    return CairnClient.builder().endpoints(endpoints).maxAttempts(1).build();
   }
 
   @Test
