@@ -114,7 +114,7 @@ class OptionsTest {
         .extracting(Side::folder)
         .containsExactly("cairn", "cairn", "cairn-3", "other", "kvrocks-blob");
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> new LargeData(options, large, sides))
+        .isThrownBy(() -> LargeData.requireOwnFolders(sides))
         .withMessageContaining("the same data");
   }
 
