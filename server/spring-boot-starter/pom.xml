@@ -13,7 +13,7 @@
   <properties>
     <cairn.module>io.cairn.spring</cairn.module>
     <spring-boot.version>4.2.1</spring-boot.version>
-    <shedlock.version>7.12.0</shedlock.version>
+    <shedlock.version>7.13.0</shedlock.version>
   </properties>
 
   <dependencies>
