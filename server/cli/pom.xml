@@ -88,7 +88,7 @@
         <!-- Fails unless each library offers one of the accepted licences: see docs/internals/releasing.md. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>license-maven-plugin</artifactId>
-        <version>2.11.0</version>
+        <version>2.11.1</version>
         <executions>
           <execution>
             <id>third-party-notices</id>
