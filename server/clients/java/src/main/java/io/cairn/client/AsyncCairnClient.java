@@ -14,7 +14,6 @@ import io.cairn.v1.ChangeRequest;
 import io.cairn.v1.ChangeResponse;
 import io.cairn.v1.Consistency;
 import io.cairn.v1.DeleteRequest;
-import io.cairn.v1.DeleteResponse;
 import io.cairn.v1.DescribeRequest;
 import io.cairn.v1.DescribeResponse;
 import io.cairn.v1.ExistsRequest;
@@ -239,14 +238,6 @@ public final class AsyncCairnClient {
    */
   public CompletableFuture<Written> putIf(
       byte[] key, byte[] value, Condition condition, WriteOption... options) {
-    return putAfterDelete(key, value, condition, 0, options);
-  }
-
-  /**
-   * Like {@link #putIf}, but the node may first wait {@code waitMillis} for a delete of the key.
-   */
-  CompletableFuture<Written> putAfterDelete(
-      byte[] key, byte[] value, Condition condition, int waitMillis, WriteOption... options) {
     WriteOptions all = WriteOptions.ofStrong(options);
     byte[] own = key.clone();
     ByteString keyBytes = UnsafeByteOperations.unsafeWrap(own);
@@ -264,21 +255,15 @@ public final class AsyncCairnClient {
                 .setCondition(condition.toWire())
                 .setTtlMillis(all.ttlMillis())
                 .setKeepExpiry(all.keepsExpiry())
-                .setAwaitDeleteMillis(waitMillis)
                 .build());
   }
 
   /** Deletes a key if a condition holds. Otherwise like {@link #putIf}. */
   public CompletableFuture<Written> deleteIf(byte[] key, Condition condition) {
-    return deleteIf(Results.DELETE_IF, key, condition);
-  }
-
-  <R> CompletableFuture<R> deleteIf(
-      Rpc<DeleteRequest, DeleteResponse, R> rpc, byte[] key, Condition condition) {
     byte[] own = key.clone();
     ByteString keyBytes = UnsafeByteOperations.unsafeWrap(own);
     return write(
-        rpc,
+        Results.DELETE_IF,
         own,
         0,
         id ->
