@@ -108,14 +108,20 @@ class RecipesTest {
               () -> split(client, ByteString.copyFromUtf8("session/8").toByteArray()),
               cluster::awaitInSync,
               killLeader));
-      assertThat(client.describe().getShardsCount()).isGreaterThanOrEqualTo(4);
       assertThat(cluster.nodes()).filteredOn(TestNode::isRunning).hasSize(2);
     }
   }
 
+  /** Returns once the new shard exists, because the request only plans the split. */
   private static void split(CairnClient client, byte[] key) {
-    SplitShard.Builder split = SplitShard.newBuilder().setAt(ByteString.copyFrom(key));
-    client.change(ChangeRequest.newBuilder().setSplitShard(split).build());
+    ByteString at = ByteString.copyFrom(key);
+    client.change(
+        ChangeRequest.newBuilder().setSplitShard(SplitShard.newBuilder().setAt(at)).build());
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() ->
+            client.describe().getShardsList().stream()
+                .anyMatch(shard -> shard.getStart().equals(at)));
   }
 
   /** Each load takes some steps before the first fault, between any two, and after the last. */
