@@ -141,10 +141,11 @@ class CairnSessionStore extends express_session_1.Store {
         settle(callback, async () => {
             const { session, sessionID: id } = request;
             const names = this.#namesOf(id);
+            const earlierWrites = this.#writes.get(id);
             this.#generate?.(request);
             const successor = (0, sessions_1.nameOf)(request.sessionID);
             await this.#inTurn(request.sessionID, async () => {
-                await this.#writes.get(id);
+                await earlierWrites;
                 // A request that has destroyed its own session may begin another.
                 if (session)
                     await this.#sessions.replace(names, this.#saved.has(session), successor);

@@ -18,4 +18,6 @@ export declare class Offsets {
     indexOf(key: Buffer): number;
 }
 export declare function seenOf({ start, end }: Bounds, { shard, epoch, offset }: Position): Seen;
+/** A key must be unchanged since its earliest scan, and the node accepts no overlaps. */
+export declare function earliest(scans: Seen[]): Seen[];
 export {};

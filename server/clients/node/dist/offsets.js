@@ -2,6 +2,7 @@
 Object.defineProperty(exports, "__esModule", { value: true });
 exports.Offsets = void 0;
 exports.seenOf = seenOf;
+exports.earliest = earliest;
 const errors_1 = require("./errors");
 const long_1 = require("./long");
 const range_1 = require("./range");
@@ -90,4 +91,15 @@ function later(a, b) {
     if (!a || !b)
         return a ?? b;
     return ((0, long_1.compareLongs)(a.offset, b.offset) || (0, long_1.compareLongs)(a.epoch, b.epoch)) >= 0 ? a : b;
+}
+/** A key must be unchanged since its earliest scan, and the node accepts no overlaps. */
+function earliest(scans) {
+    const kept = [];
+    for (const scan of [...scans].sort((a, b) => (0, long_1.compareLongs)(a.offset, b.offset))) {
+        let parts = [new range_1.Range(scan.start, scan.end)].filter((part) => !part.isEmpty());
+        for (const older of kept)
+            parts = parts.flatMap((part) => part.without(older));
+        kept.push(...parts.map((part) => seenOf(part, scan)));
+    }
+    return kept.sort((a, b) => a.start.compare(b.start));
 }

@@ -63,6 +63,7 @@ const FAREWELL_MILLIS = 1000;
 const OUTCOMES = [undefined, 'NOT_APPLIED', 'APPLIED_BELOW_LEVEL'];
 // Taken now, because calls would never be sent while a program's test has faked the timers.
 const [soon, later, never] = [node_timers_1.setImmediate, node_timers_1.setTimeout, node_timers_1.clearTimeout];
+const atOnce = process.nextTick.bind(process);
 /**
  * One Pipeline stream, which costs much less than a gRPC call for each request. The requests of one
  * turn of the event loop share a message. Each keeps its own timeout, so a dead stream fails its
@@ -99,8 +100,9 @@ class Pipeline {
         const bytes = data.length + exports.OPERATION_BYTES;
         if (this.#unsentBytes + bytes > this.#link.pipelineMessageBytes)
             this.#flush();
+        // While the node has nothing to do, waiting for more requests would only add latency.
         if (this.#unsentBytes === 0)
-            soon(this.#flush);
+            (this.#waiting.size === 0 ? atOnce : soon)(this.#flush);
         this.#unsentBytes += bytes;
         this.#carriedBytes += bytes;
         const id = ++this.#lastId;

@@ -19,3 +19,5 @@ export declare class Range {
     without({ start, end }: Bounds): Range[];
 }
 export type Bounds = Pick<Range, 'start' | 'end'>;
+/** Joins ranges that overlap or touch, because a transaction may depend on only a few. */
+export declare function merged(ranges: Range[]): Range[];

@@ -3,6 +3,7 @@ Object.defineProperty(exports, "__esModule", { value: true });
 exports.Range = exports.RANGE_OPTIONS = exports.EMPTY = void 0;
 exports.successor = successor;
 exports.endOfPrefix = endOfPrefix;
+exports.merged = merged;
 const arguments_1 = require("./arguments");
 const tuple_1 = require("./tuple");
 exports.EMPTY = Buffer.alloc(0);
@@ -73,3 +74,16 @@ class Range {
     }
 }
 exports.Range = Range;
+/** Joins ranges that overlap or touch, because a transaction may depend on only a few. */
+function merged(ranges) {
+    const kept = [];
+    for (const range of [...ranges].sort((a, b) => a.start.compare(b.start))) {
+        const last = kept.at(-1);
+        if (!last || !(last.has(range.start) || last.end.equals(range.start)))
+            kept.push(range);
+        else if (last.end.length > 0 && range.has(last.end)) {
+            kept[kept.length - 1] = new Range(last.start, range.end);
+        }
+    }
+    return kept;
+}

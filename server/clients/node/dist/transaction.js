@@ -42,12 +42,11 @@ const arguments_1 = require("./arguments");
 const background_1 = require("./background");
 const bulk_1 = require("./bulk");
 const errors_1 = require("./errors");
-const long_1 = require("./long");
 const offsets_1 = require("./offsets");
 const range_1 = require("./range");
 const scan_1 = require("./scan");
 const turns_1 = require("./turns");
-const DELETED = { change: undefined };
+const writes_1 = require("./writes");
 /** Errors that say something about the data that was read, and nothing about the store. */
 const ABOUT_DATA = ['NOT_A_NUMBER', 'NOT_TEXT', 'NOT_A_TUPLE'];
 // Taken now, because a transaction would never end while a program's test has faked the timers.
@@ -129,7 +128,7 @@ class Transaction {
         const found = await this.#track(unread, () => (0, bulk_1.multiGet)(this.#calls, unread.map(keyOf), arguments_1.STRONG, this.#scope));
         unread.forEach((id, i) => this.#onRead(id, found[i] ?? null));
         return ids.map((id, i) => {
-            const value = applied(own[i], this.#reads.get(id)?.data);
+            const value = (0, writes_1.applied)(own[i], this.#reads.get(id)?.data);
             return value && this.#decode(value);
         });
     }
@@ -139,7 +138,7 @@ class Transaction {
             const read = () => this.#calls.read('Get', keyOf(id), arguments_1.STRONG, this.#scope);
             this.#onRead(id, (await this.#track([id], read)).value);
         }
-        return applied(own, this.#reads.get(id)?.data);
+        return (0, writes_1.applied)(own, this.#reads.get(id)?.data);
     }
     /** Reads when it is this transaction's turn at the keys. */
     #track(ids, read) {
@@ -151,7 +150,7 @@ class Transaction {
     }
     #own(id) {
         const isCleared = () => this.#cleared.some((range) => range.has(keyOf(id)));
-        return this.#writes.get(id) ?? (isCleared() ? DELETED : undefined);
+        return this.#writes.get(id) ?? (isCleared() ? writes_1.DELETED : undefined);
     }
     #mustRead(id, own) {
         return !this.#reads.has(id) && (!own || typeof own.change === 'bigint');
@@ -206,7 +205,7 @@ class Transaction {
         this.#scanOffsets.push(...offsets.map((read) => (0, offsets_1.seenOf)(covered.within(read), read)));
         return found.map((id) => [
             decodeKey(keyOf(id)),
-            this.#decode(applied(own.get(id), stored.get(id)) ?? range_1.EMPTY),
+            this.#decode((0, writes_1.applied)(own.get(id), stored.get(id)) ?? range_1.EMPTY),
         ]);
     }
     /** Returns the keys that a scan has passed once it has returned this one. */
@@ -227,7 +226,7 @@ class Transaction {
     }
     delete(key) {
         check.atMost(1, arguments.length);
-        this.#buffer(this.#id(key), DELETED);
+        this.#buffer(this.#id(key), writes_1.DELETED);
     }
     /** Deletes the keys with a prefix, or from `start` up to but excluding `end`. */
     clear(options) {
@@ -247,7 +246,7 @@ class Transaction {
         check.options(options, ['ttlMillis']);
         const id = this.#id(key);
         const own = this.#own(id);
-        const total = sum(own?.change, check.int64(delta, 'delta'));
+        const total = (0, writes_1.sum)(own?.change, check.int64(delta, 'delta'));
         const change = !own || typeof own.change === 'bigint' ? total : Buffer.from(`${total}`);
         this.#buffer(id, { change, ttlMillis: check.ttl(options.ttlMillis), keepExpiry: true });
     }
@@ -358,11 +357,11 @@ class Transaction {
         }
         const request = {
             checks,
-            unchanged: merged(this.#scanned),
-            read: earliest(this.#scanOffsets),
+            unchanged: (0, range_1.merged)(this.#scanned),
+            read: (0, offsets_1.earliest)(this.#scanOffsets),
             writes: [
-                ...merged(this.#cleared).map((clear) => ({ clear })),
-                ...[...this.#writes].map(([id, write]) => toWire(keyOf(id), write)),
+                ...(0, range_1.merged)(this.#cleared).map((clear) => ({ clear })),
+                ...[...this.#writes].map(([id, write]) => (0, writes_1.toWire)(keyOf(id), write)),
             ],
         };
         const answer = await this.#calls.commit(request, this.#scope);
@@ -384,51 +383,4 @@ function isIteration(value) {
     if (typeof value !== 'object' || value === null)
         return false;
     return (0, types_1.isGeneratorObject)(value) || value instanceof Iterator || Symbol.asyncIterator in value;
-}
-/** Joins ranges that overlap or touch, because a transaction may depend on only a few. */
-function merged(ranges) {
-    const kept = [];
-    for (const range of [...ranges].sort((a, b) => a.start.compare(b.start))) {
-        const last = kept.at(-1);
-        if (!last || !(last.has(range.start) || last.end.equals(range.start)))
-            kept.push(range);
-        else if (last.end.length > 0 && range.has(last.end)) {
-            kept[kept.length - 1] = new range_1.Range(last.start, range.end);
-        }
-    }
-    return kept;
-}
-/** A key must be unchanged since its earliest scan, and the node accepts no overlaps. */
-function earliest(scans) {
-    const kept = [];
-    for (const scan of [...scans].sort((a, b) => (0, long_1.compareLongs)(a.offset, b.offset))) {
-        let parts = [new range_1.Range(scan.start, scan.end)].filter((part) => !part.isEmpty());
-        for (const older of kept)
-            parts = parts.flatMap((part) => part.without(older));
-        kept.push(...parts.map((part) => (0, offsets_1.seenOf)(part, scan)));
-    }
-    return kept.sort((a, b) => a.start.compare(b.start));
-}
-function applied(write, stored) {
-    if (!write)
-        return stored;
-    return typeof write.change === 'bigint'
-        ? Buffer.from(`${sum(stored, write.change)}`)
-        : write.change;
-}
-function sum(number, delta) {
-    const text = number?.toString() ?? '0';
-    if (/^[+-]?\d{1,19}$/.test(text)) {
-        const total = BigInt(text) + delta;
-        if (BigInt.asIntN(64, total) === total)
-            return total;
-    }
-    throw new errors_1.CairnError('NOT_A_NUMBER', 'The value or the sum is not a 64-bit integer.');
-}
-function toWire(key, { change, ttlMillis, keepExpiry }) {
-    if (change === undefined)
-        return { delete: key };
-    if (typeof change === 'bigint')
-        return { increment: { key, delta: (0, long_1.toLong)(change), ttlMillis } };
-    return { put: { key, value: change, ttlMillis, keepExpiry } };
 }

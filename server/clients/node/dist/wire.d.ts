@@ -57,22 +57,6 @@ export interface PageResponse {
     rest: KeyRange | null;
     read: Seen | null;
 }
-export interface PageRequest {
-    range: KeyRange | null;
-    reverse: boolean;
-    limit: number;
-    consistency: number;
-    after: Buffer;
-    seen: Seen[];
-    maxStalenessMillis: number;
-    keysOnly: boolean;
-}
-export interface PageResponse {
-    header: ResponseHeader | null;
-    entries: Entry[];
-    rest: KeyRange | null;
-    read: Seen | null;
-}
 export interface ScanRequest {
     range: KeyRange | null;
     reverse: boolean;
@@ -609,77 +593,6 @@ export declare const schema: {
                 type: string;
             };
             lockWaiters: {
-                id: number;
-                type: string;
-            };
-        };
-    };
-    PageRequest: {
-        options: {
-            features: {
-                field_presence: string;
-            };
-        };
-        fields: {
-            range: {
-                id: number;
-                type: string;
-            };
-            reverse: {
-                id: number;
-                type: string;
-            };
-            limit: {
-                id: number;
-                type: string;
-            };
-            consistency: {
-                id: number;
-                type: string;
-            };
-            after: {
-                id: number;
-                type: string;
-                options: {
-                    default: string;
-                };
-            };
-            seen: {
-                id: number;
-                type: string;
-                rule: string;
-            };
-            maxStalenessMillis: {
-                id: number;
-                type: string;
-            };
-            keysOnly: {
-                id: number;
-                type: string;
-            };
-        };
-    };
-    PageResponse: {
-        options: {
-            features: {
-                field_presence: string;
-            };
-        };
-        fields: {
-            header: {
-                id: number;
-                type: string;
-            };
-            entries: {
-                id: number;
-                type: string;
-                rule: string;
-            };
-            rest: {
-                id: number;
-                type: string;
-            };
-            read: {
                 id: number;
                 type: string;
             };

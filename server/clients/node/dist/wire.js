@@ -63,22 +63,6 @@ exports.schema = {
             rest: { "id": 3, "type": "KeyRange" },
             read: { "id": 4, "type": "Seen" },
         } },
-    PageRequest: { options, fields: {
-            range: { "id": 1, "type": "KeyRange" },
-            reverse: { "id": 2, "type": "bool" },
-            limit: { "id": 3, "type": "uint32" },
-            consistency: { "id": 4, "type": "int32" },
-            after: { "id": 5, "type": "bytes", "options": { "default": "" } },
-            seen: { "id": 7, "type": "Seen", "rule": "repeated" },
-            maxStalenessMillis: { "id": 8, "type": "uint32" },
-            keysOnly: { "id": 9, "type": "bool" },
-        } },
-    PageResponse: { options, fields: {
-            header: { "id": 1, "type": "ResponseHeader" },
-            entries: { "id": 2, "type": "Entry", "rule": "repeated" },
-            rest: { "id": 3, "type": "KeyRange" },
-            read: { "id": 4, "type": "Seen" },
-        } },
     ScanRequest: { options, fields: {
             range: { "id": 1, "type": "KeyRange" },
             reverse: { "id": 2, "type": "bool" },
