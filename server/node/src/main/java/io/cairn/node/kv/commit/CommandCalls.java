@@ -32,6 +32,9 @@ import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.record.LogRecord;
 import io.cairn.replication.core.record.Operation;
 import io.cairn.replication.core.replica.Consistency;
+import io.cairn.replication.core.replica.ReadBarrier;
+import io.cairn.replication.core.replica.ReadRule;
+import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.WriteResult;
 import io.cairn.v1.Condition;
 import io.cairn.v1.DeleteRequest;
@@ -171,10 +174,24 @@ public final class CommandCalls {
           };
       if (caller.isGone()) {
         call.fail(FailureStatus.ofRead(Failure.CANCELLED, "The client no longer waits."));
+      } else if (!mayWrite && !isRetry && leadsSurely(call.status())) {
+        // The client only needs its ticket. Otherwise the replica finds out who leads, or what an
+        // earlier attempt has done.
+        onAnswer(call, new Answer(false, 0, false, List.of(), List.of(), List.of(), List.of()));
       } else {
         call.run(request.getWriteId());
       }
       call.flush();
+    }
+
+    private static boolean leadsSurely(ReplicaStatus status) {
+      return status.readRefusalOrNull(Consistency.STRONG) == null
+          && ReadRule.mayAnswer(
+              status,
+              status.epoch(),
+              status.leadsAlone(),
+              ReadBarrier.NOTHING_PENDING,
+              System::nanoTime);
     }
 
     private void onAnswer(Call<PutResponse> call, Answer answer) {

@@ -173,7 +173,7 @@ final class LockQueue {
   /**
    * A put has written nothing. Returns true if it is held again, and false if it must be answered.
    *
-   * @param expiresInNanos the time that the holder's key has left
+   * @param expiresInNanos the time that the holder's key has left; 0 if it never expires
    */
   boolean onRefused(WaitingPut put, long expiresInNanos, long nowNanos) {
     boolean wasTaking = put.equals(taking);
@@ -184,10 +184,10 @@ final class LockQueue {
     boolean isCurrent = place != null && put.equals(place.put);
     // The refusal of a retry is logged under its write id, so it could never succeed later.
     boolean isHeld = isCurrent && wasTaking && !put.isRetry && put.dueNanos - nowNanos > 0;
-    if (isHeld) {
+    if (isHeld && expiresInNanos > 0) {
       long holdNanos = Math.max(expiresInNanos, EXPIRY_POLL_NANOS);
       put.dueNanos = nowNanos + Math.min(put.dueNanos - nowNanos, holdNanos);
-    } else if (place != null && isCurrent) {
+    } else if (!isHeld && place != null && isCurrent) {
       long keptNanos = put.isAnonymous ? KEEP_NANOS : put.giveUpNanos - nowNanos;
       place.put = null;
       place.keptUntilNanos = nowNanos + Math.min(KEEP_NANOS, keptNanos);
