@@ -32,9 +32,11 @@ import org.springframework.data.redis.cache.RedisCacheManager;
 import org.springframework.data.redis.cache.RedisCacheWriter;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+import org.springframework.data.redis.core.RedisTemplate;
+import org.springframework.data.redis.serializer.RedisSerializer;
 import org.springframework.session.Session;
 import org.springframework.session.SessionRepository;
-import org.springframework.session.data.redis.config.annotation.web.http.EnableRedisHttpSession;
+import org.springframework.session.data.redis.RedisSessionRepository;
 
 /** A cache and a session repository, from the beans of Cairn's starter or of Spring Data Redis. */
 public final class SpringTarget implements Target {
@@ -52,12 +54,22 @@ public final class SpringTarget implements Target {
   @EnableCaching
   static class WithCairn {}
 
-  @EnableRedisHttpSession
   static class WithValkey {
     @Bean
     LettuceConnectionFactory connections(Environment environment) {
       String url = "redis://" + environment.getRequiredProperty("cairn.endpoints");
       return new LettuceConnectionFactory(LettuceConnectionFactory.createRedisConfiguration(url));
+    }
+
+    /** The repository of {@code @EnableRedisHttpSession}, which would need a web server. */
+    @Bean
+    RedisSessionRepository sessions(RedisConnectionFactory connections) {
+      RedisTemplate<String, Object> template = new RedisTemplate<>();
+      template.setKeySerializer(RedisSerializer.string());
+      template.setHashKeySerializer(RedisSerializer.string());
+      template.setConnectionFactory(connections);
+      template.afterPropertiesSet();
+      return new RedisSessionRepository(template);
     }
 
     /** Like Cairn's, its entries expire, and a put waits for its answer. */
