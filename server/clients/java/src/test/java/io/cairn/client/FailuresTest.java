@@ -9,8 +9,7 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
-import java.util.Arrays;
-import java.util.TreeMap;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class FailuresTest {
@@ -54,9 +53,10 @@ class FailuresTest {
 
   @Test
   void aTransactionThatOnlyScansIsSentToASnapshotRead() throws IOException {
-    try (ClientFixture fixture = ClientFixture.of(1, true)) {
+    try (ClientFixture fixture = ClientFixture.of(1, true);
+        Turns.Place place = new Turns(1).enter()) {
       Transaction transaction =
-          new Transaction(fixture.client, new TreeMap<>(Arrays::compareUnsigned));
+          new Transaction(new TransactionReads(fixture.client, place, Map.of(), () -> 0));
       transaction.scan(KeyRange.all());
       assertThat(transaction.adviceOnConflicts()).contains("atOneMoment()").doesNotContain("lock");
       transaction.delete(new byte[1]);
