@@ -43,6 +43,16 @@ class ReadOverloadTest extends OwnNodeTest {
   private static final Consistency EVENTUAL = Consistency.CONSISTENCY_EVENTUAL;
 
   @Test
+  void theClientDividesAMultiGetThatIsTooLargeForOneAnswer() {
+    start();
+    List<String> keys = List.of("a", "b", "c", "d", "e");
+    keys.forEach(key -> store.put(key, key.repeat(MIB)));
+    assertThat(store.multiGet(keys))
+        .hasSize(5)
+        .allSatisfy((key, value) -> assertThat(value).startsWith(key));
+  }
+
+  @Test
   void aMultiGetReadsNoMoreThanItMayAnswer() throws Exception {
     startFailing(Map.of());
     kv.put(put("stored", MIB));

@@ -1,5 +1,6 @@
 package io.cairn.client;
 
+import com.google.common.collect.Lists;
 import com.google.protobuf.UnsafeByteOperations;
 import io.cairn.api.Failure;
 import io.cairn.api.FailureStatus;
@@ -28,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The keys are split into parts, one for each node that must be asked. Each part is a {@link
  * Call}. If a node no longer leads all shards of its part, the part is replaced by one call for
- * each shard, which looks up that shard's leader.
+ * each shard, which looks up that shard's leader. A part whose values do not fit into one answer is
+ * replaced by smaller parts too.
  *
  * <p>The client limits its outstanding calls: {@code enter} takes a slot, and {@code leave} gives
  * it back. Reads that any replica may answer have slots of their own, which the argument {@code
@@ -38,6 +40,9 @@ import org.jspecify.annotations.Nullable;
  * @param <R> the result, which is made from the joined answers of all parts
  */
 final class MultiGet<R> extends CompletableFuture<R> {
+
+  /** A node reads a whole answer's worth before it refuses one, so halving would waste too much. */
+  private static final int PARTS_IF_TOO_LARGE = 8;
 
   private final ClientState client;
 
@@ -66,6 +71,9 @@ final class MultiGet<R> extends CompletableFuture<R> {
 
   private @Nullable Throwable failure; // guarded by this
 
+  /** False for a forwarded call, whose joined answer must fit into one message anyway. */
+  private boolean exceedsMessages;
+
   /**
    * @param keys not copied
    * @param request makes the request of a part, without its keys
@@ -89,17 +97,20 @@ final class MultiGet<R> extends CompletableFuture<R> {
 
   static MultiGet<List<@Nullable VersionedValue>> of(
       ClientState client, List<byte[]> keys, ConsistencyLevel level) {
-    return new MultiGet<>(
-        client,
-        keys.stream().map(byte[]::clone).toList(),
-        level == ConsistencyLevel.STRONG,
-        route ->
-            MultiGetRequest.newBuilder()
-                .setConsistency(level.toWire())
-                .addAllSeen(client.seen(level, route))
-                .setMaxStalenessMillis(client.maxStalenessMillis(level)),
-        Results::fromWire,
-        client.options().deadline().toNanos());
+    MultiGet<List<@Nullable VersionedValue>> call =
+        new MultiGet<>(
+            client,
+            keys.stream().map(byte[]::clone).toList(),
+            level == ConsistencyLevel.STRONG,
+            route ->
+                MultiGetRequest.newBuilder()
+                    .setConsistency(level.toWire())
+                    .addAllSeen(client.seen(level, route))
+                    .setMaxStalenessMillis(client.maxStalenessMillis(level)),
+            Results::fromWire,
+            client.options().deadline().toNanos());
+    call.exceedsMessages = true;
+    return call;
   }
 
   /**
@@ -189,8 +200,8 @@ final class MultiGet<R> extends CompletableFuture<R> {
 
   private void onPart(List<Integer> group, MultiGetResponse found, @Nullable Throwable error) {
     Collection<List<Integer>> smaller =
-        error instanceof CairnException failed && failed.reason() == Failure.NOT_LEADER && !isDone()
-            ? byShard(group)
+        error instanceof CairnException failed && !isDone()
+            ? divided(group, failed.reason())
             : List.of();
     if (smaller.size() > 1) {
       send(smaller);
@@ -212,6 +223,14 @@ final class MultiGet<R> extends CompletableFuture<R> {
     if (last) {
       finish();
     }
+  }
+
+  /** Returns the parts that may overcome a failure; fewer than two if there are none. */
+  private Collection<List<Integer>> divided(List<Integer> group, Failure reason) {
+    if (reason == Failure.ANSWER_TOO_LARGE && exceedsMessages) {
+      return Lists.partition(group, Math.ceilDiv(group.size(), PARTS_IF_TOO_LARGE));
+    }
+    return reason == Failure.NOT_LEADER ? byShard(group) : List.of();
   }
 
   private Collection<List<Integer>> byShard(List<Integer> group) {
