@@ -35,7 +35,7 @@ final class LockQueue {
   /** The shortest hold of a put that waits for the holder's key to expire. */
   private static final long EXPIRY_POLL_NANOS = MILLISECONDS.toNanos(40);
 
-  /** Larger tickets are ignored, so that counting on from one cannot overflow. */
+  /** Larger tickets are ignored unless this queue gave them, so that counting cannot overflow. */
   private static final long MAX_TICKET = 1L << 62;
 
   /** A put that is to be run. */
@@ -45,8 +45,12 @@ final class LockQueue {
     /** Null between two puts. */
     @Nullable WaitingPut put;
 
-    /** The value of the last put, by which the waiter can leave. */
-    ByteString value = ByteString.EMPTY;
+    /**
+     * The hash of the last put's value, by which the waiter can leave. The value itself may be
+     * large, and no memory budget covers it between two puts. After a collision, the other waiter
+     * returns with its ticket.
+     */
+    int valueHash;
 
     long keptUntilNanos;
 
@@ -92,7 +96,7 @@ final class LockQueue {
     }
     maybeDismiss(place.put);
     place.put = put;
-    place.value = put.value;
+    place.valueHash = put.valueHash;
     if (taking == null && place.equals(firstOrNull())) {
       take(put);
     } else if (put.isRetry) {
@@ -106,7 +110,7 @@ final class LockQueue {
     if (put.isAnonymous && places.containsKey(sharedTicket)) {
       return sharedTicket;
     }
-    if (put.claimedTicket > 0 && put.claimedTicket < MAX_TICKET) {
+    if (put.claimedTicket > 0 && put.claimedTicket <= Math.max(lastTicket, MAX_TICKET)) {
       lastTicket = Math.max(lastTicket, put.claimedTicket);
       return put.claimedTicket;
     }
@@ -134,7 +138,7 @@ final class LockQueue {
   void onLeft(ByteString value, long nowNanos) {
     for (Iterator<Place> all = places.values().iterator(); all.hasNext(); ) {
       Place place = all.next();
-      if (place.value.equals(value)) {
+      if (place.valueHash == value.hashCode()) {
         all.remove();
         maybeDismiss(place.put);
       }
@@ -195,7 +199,11 @@ final class LockQueue {
         places.remove(put.ticket);
       }
     }
-    maybeHandOver(nowNanos);
+    // Otherwise the next tick goes on. A dismissal is answered on its caller's stack, so each must
+    // not cause the next.
+    if (wasTaking) {
+      maybeHandOver(nowNanos);
+    }
     return isHeld;
   }
 

@@ -2,7 +2,6 @@ package io.cairn.node.kv.commit;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
-import com.google.protobuf.ByteString;
 import io.cairn.v1.PutRequest;
 
 /** One request of a client that waits for a lock, while a {@link LockQueue} has it. */
@@ -13,7 +12,7 @@ abstract class WaitingPut {
   /** See {@link #freshNanos}. */
   static final long FRESH_NANOS = MILLISECONDS.toNanos(250);
 
-  final ByteString value;
+  final int valueHash;
   final long arrivedNanos;
 
   /** The ticket that the request has brought; 0 for none. */
@@ -49,7 +48,7 @@ abstract class WaitingPut {
    * @param deadlineNanos of the call; {@link Long#MAX_VALUE} for none
    */
   WaitingPut(PutRequest request, long nowNanos, long deadlineNanos) {
-    value = request.getValue();
+    valueHash = request.getValue().hashCode();
     arrivedNanos = nowNanos;
     claimedTicket = request.getLockWait().getTicket();
     isAnonymous = !request.hasLockWait();

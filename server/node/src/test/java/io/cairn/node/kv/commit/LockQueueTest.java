@@ -36,6 +36,9 @@ class LockQueueTest {
   private int calls;
   private int fsyncs;
 
+  /** The longest chain of runs that caused each other. In a node, such runs nest on one stack. */
+  private int longestChain;
+
   private final class Client {
     final ByteString value = ByteString.copyFromUtf8(toString());
     long ticket;
@@ -112,7 +115,9 @@ class LockQueueTest {
   }
 
   private void runAll() {
+    int chain = 0;
     for (var runs = queue.takeRuns(); !runs.isEmpty(); runs = queue.takeRuns()) {
+      longestChain = Math.max(longestChain, ++chain);
       runs.forEach(run -> run.put().run(run.mayWrite()));
     }
   }
@@ -228,6 +233,38 @@ class LockQueueTest {
     release();
 
     assertThat(turns).containsExactly(clients.get(2));
+  }
+
+  @Test
+  void waitsThatEndJustBeforeAReleaseAreNotAnsweredInOneChain() {
+    for (int i = 0; i < 1000; i++) {
+      Client impatient = new Client();
+      impatient.giveUpNanos = MILLISECONDS.toNanos(5);
+      impatient.ask(1);
+    }
+    Client patient = join(1).getFirst();
+    pass(10);
+
+    release();
+    pass(40);
+
+    assertThat(longestChain).isLessThanOrEqualTo(2);
+    assertThat(turns).containsExactly(patient);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {-1, (1L << 62) - 1, 1L << 62, Long.MAX_VALUE})
+  void aMadeUpTicketDoesNotCostLaterWaitersTheirPlaces(long ticket) {
+    Client faulty = new Client();
+    faulty.ticket = ticket;
+    faulty.ask(1).isSilent = true;
+    List<Client> clients = join(2);
+    pass(3000);
+
+    release();
+
+    assertThat(turns).containsExactly(clients.getFirst());
+    assertThat(queue.waiters()).isOne();
   }
 
   @Test
