@@ -8,15 +8,12 @@ import io.cairn.v1.ClearResponse;
 import io.cairn.v1.ClusterGrpc;
 import io.cairn.v1.DescribeRequest;
 import io.cairn.v1.DescribeResponse;
-import io.cairn.v1.KeysRequest;
-import io.cairn.v1.KeysResponse;
 import io.cairn.v1.KvGrpc;
 import io.cairn.v1.NodeDescription;
 import io.cairn.v1.PipelineAnswer;
 import io.cairn.v1.PipelineOperation;
 import io.cairn.v1.PipelineRequest;
 import io.cairn.v1.PipelineResponse;
-import io.cairn.v1.ResponseHeader;
 import io.cairn.v1.ShardDescription;
 import io.grpc.Server;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
@@ -39,13 +36,6 @@ class ClearTimeoutTest {
           public StreamObserver<PipelineRequest> pipeline(
               StreamObserver<PipelineResponse> answers) {
             return new ClearStream(millis, answers);
-          }
-
-          @Override
-          public void keys(KeysRequest request, StreamObserver<KeysResponse> answers) {
-            answers.onNext(
-                KeysResponse.newBuilder().setHeader(ResponseHeader.getDefaultInstance()).build());
-            answers.onCompleted();
           }
         };
     AtomicInteger port = new AtomicInteger();
@@ -84,21 +74,21 @@ class ClearTimeoutTest {
     }
   }
 
-  /** Answers each clear, and records its timeout. */
+  /** Answers each clear, and records its timeout. It has no keys. */
   private record ClearStream(AtomicInteger millis, StreamObserver<PipelineResponse> answers)
       implements StreamObserver<PipelineRequest> {
 
     @Override
     public void onNext(PipelineRequest request) {
       for (PipelineOperation operation : request.getOperationsList()) {
-        millis.set(operation.getTimeoutMillis());
-        answers.onNext(
-            PipelineResponse.newBuilder()
-                .addAnswers(
-                    PipelineAnswer.newBuilder()
-                        .setId(operation.getId())
-                        .setClear(ClearResponse.getDefaultInstance()))
-                .build());
+        PipelineAnswer.Builder answer = PipelineAnswer.newBuilder().setId(operation.getId());
+        if (operation.hasClear()) {
+          millis.set(operation.getTimeoutMillis());
+          answer.setClear(ClearResponse.getDefaultInstance());
+        } else {
+          answer.getPageBuilder();
+        }
+        answers.onNext(PipelineResponse.newBuilder().addAnswers(answer).build());
       }
     }
 
