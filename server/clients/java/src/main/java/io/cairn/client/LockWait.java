@@ -172,6 +172,7 @@ final class LockWait implements OpenResources.Resource {
             new Write(state, key.length, owner.length),
             id -> put.setWriteId(id).build(),
             state.timer().nanoTime())
+        .inStream(ticket != 0) // many waiters would leave no gRPC call for the holder's renewal
         .startUrgently();
   }
 

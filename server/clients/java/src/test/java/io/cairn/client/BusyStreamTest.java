@@ -138,4 +138,29 @@ class BusyStreamTest {
     held.remove().run();
     kept.close();
   }
+
+  /** Thousands of such puts as separate calls would use up the connection's limit of calls. */
+  @Test
+  @SuppressWarnings("unchecked")
+  void aWaiterThatHasATicketStaysInTheQueue() throws InterruptedException {
+    List<CompletableFuture<?>> puts = queuePuts(10, 1);
+    CompletableFuture<Boolean> hasTicket = new CompletableFuture<>();
+    node.faults.add((_, caller) -> {
+      ((StreamObserver<PutResponse>) caller)
+          .onNext(PutResponse.newBuilder().setNotMet(true).setTicket(7).build());
+      caller.onCompleted();
+      hasTicket.complete(true);
+    });
+
+    Thread waiter =
+        Thread.ofPlatform().start(() -> client.lock(bytes("lock"), Duration.ofMinutes(10)).close());
+    hasTicket.join();
+    await().until(() -> !waiter.isAlive() || waiter.getState() == Thread.State.TIMED_WAITING);
+
+    assertThat(node.requests).filteredOn(PutRequest.class::isInstance).hasSize(3);
+    held.remove().run();
+    puts.forEach(CompletableFuture::join);
+    waiter.join();
+    assertThat(node.requests).filteredOn(PutRequest.class::isInstance).hasSize(13);
+  }
 }

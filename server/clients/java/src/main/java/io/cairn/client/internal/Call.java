@@ -84,6 +84,9 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
   /** True if the call must not wait behind others in this client, such as a lock's renewal. */
   private boolean isUrgent;
 
+  /** True if the call, although urgent, must not overtake those that wait for the stream. */
+  private boolean staysInStream;
+
   /**
    * True if the call is part of a bulk write. It does not count against the client's limit of
    * outstanding calls, because the bulk write limits its own entries in flight.
@@ -146,6 +149,12 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
     return this;
   }
 
+  /** Keeps an urgent call that is not started yet from taking a gRPC call of its own. */
+  public Call<Q, A, R> inStream(boolean inStream) {
+    staysInStream = inStream;
+    return this;
+  }
+
   /** Starts a call that ignores the limit of outstanding calls, and overtakes those that wait. */
   public Call<Q, A, R> startUrgently() {
     isUrgent = true;
@@ -172,8 +181,8 @@ public final class Call<Q, A, R extends @Nullable Object> extends CompletableFut
     return isPatient;
   }
 
-  boolean isUrgent() {
-    return isUrgent;
+  boolean overtakes() {
+    return isUrgent && !staysInStream;
   }
 
   /**

@@ -285,7 +285,7 @@ public final class Node {
           streamOrNull(((MessageLite) request).getSerializedSize(), caller.route().isReplicaRead());
       Capability needed = Capability.neededByOrNull(request);
       if (open != null
-          && !(caller.isUrgent() && open.hasQueue())
+          && !(caller.overtakes() && open.hasQueue())
           && (needed == null || handshake.allows(open.connectionOrNull(), needed))) {
         return open.exchange(piped, request, timeoutNanos, caller);
       }

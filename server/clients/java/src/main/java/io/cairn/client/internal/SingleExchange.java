@@ -107,7 +107,7 @@ final class SingleExchange<Q, A> extends ClientCall.Listener<A> implements Excha
     liveness = node.pulse();
     uploads = node.uploads(caller.route().isReplicaRead());
     int size =
-        node.embeddedId() != 0 || caller.isUrgent()
+        node.embeddedId() != 0 || caller.overtakes()
             ? 0
             : ((MessageLite) request).getSerializedSize();
     bytes = size <= Uploads.SMALL_BYTES ? 0 : Math.max(size, Uploads.MIN_BYTES);
