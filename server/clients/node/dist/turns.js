@@ -109,6 +109,9 @@ class Claims {
             if (hasWritten(id)) {
                 turn.window.width = 1;
                 turn.patienceMillis = Math.max(LEAST_PATIENCE_MILLIS, 2 * ranMillis);
+                // What the others have read is outdated now, and one that never ends would hold up the line.
+                if (hasCommitted)
+                    turn.holders.forEach((other) => other !== this && other.#release(id, turn));
             }
             else {
                 turn.window.width *= 2;

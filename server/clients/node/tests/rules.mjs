@@ -467,6 +467,21 @@ describe('transactions of one client', () => {
     assert(state.runs < 150, `${state.runs} runs`);
   });
 
+  test('keep taking turns behind functions that never end', async (t) => {
+    const state = await busy(t);
+    const hang = (onRead) =>
+      state.store.transact((tx) =>
+        tx
+          .get('a')
+          .then(onRead)
+          .then(() => NEVER),
+      );
+    await parallel(8, () => new Promise(hang));
+    await parallel(40, () => state.add('a'));
+    equal(await state.store.get('a'), '40');
+    assert(state.runs < 80, `${state.runs} runs`);
+  });
+
   test('do not wait for each other at other keys, nor for ever at the same', async (t) => {
     const { store, add } = await busy(t);
     const { promise: allHaveRead, resolve } = Promise.withResolvers();
