@@ -142,6 +142,10 @@ class Calls {
             let sent = false;
             try {
                 const connection = attempts.connected() ?? (await attempts.connect());
+                if ('min' in request && !connection.hasBounds) {
+                    const message = `tryIncrement needs Cairn 0.8: upgrade ${connection.endpoint}.`;
+                    throw new errors_1.CairnError('UNIMPLEMENTED', message);
+                }
                 if (attempts.maybeApplied) {
                     attempt++;
                 }

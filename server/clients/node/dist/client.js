@@ -169,7 +169,7 @@ class Client {
     async tryIncrement(key, delta = 1, options = {}) {
         const scope = check.call(options, ['min', 'max', ...INCREMENT_OPTIONS]);
         const request = incrementOf(key, delta, options);
-        // With a bound, a node of release 0.7 refuses the call, instead of leaving out the time left.
+        // There is always a min, which keeps the call from a node of release 0.7.
         const min = 'min' in options ? check.int64(options.min, 'min') : LEAST_INT64;
         const max = 'max' in options ? check.int64(options.max, 'max') : undefined;
         if (max !== undefined && min > max)

@@ -9,6 +9,8 @@ export declare class Connection implements Link {
     readonly endpoint: string;
     maxMessageBytes: number;
     streamBytes: number;
+    /** False for a node of release 0.7, which would ignore the bounds of an increment. */
+    hasBounds: boolean;
     /** The answer to the last health check. */
     wasServing: boolean;
     constructor(endpoint: string, credentials: Credentials, onClose: () => void);

@@ -63,6 +63,8 @@ class Connection {
     endpoint;
     maxMessageBytes = 4 << 20;
     streamBytes = pipeline_1.LEAST_STREAM_BYTES;
+    /** False for a node of release 0.7, which would ignore the bounds of an increment. */
+    hasBounds = false;
     /** The answer to the last health check. */
     wasServing = true;
     #client;

@@ -39,6 +39,7 @@ class Nodes {
         this.#check(connection.endpoint, described);
         this.limits = (0, errors_1.required)(described.limits);
         connection.maxMessageBytes = this.limits.maxMessageBytes;
+        connection.hasBounds = described.capabilities.includes('PAGES');
         this.offsets.onDescription(described.shards);
         this.#nextRefreshAt = performance.now() + REFRESH_MILLIS;
     }

@@ -4,7 +4,7 @@ import { EVENTUAL, SESSION, STRONG } from './arguments';
 import { Attempts } from './attempts';
 import { RetryBudget } from './budget';
 import type { Connection } from './connection';
-import { required, requireFailure } from './errors';
+import { CairnError, required, requireFailure } from './errors';
 import { type Long, toLong } from './long';
 import type { Request, Response } from './messages';
 import type { Nodes } from './nodes';
@@ -201,6 +201,10 @@ export class Calls {
       let sent = false;
       try {
         const connection = attempts.connected() ?? (await attempts.connect());
+        if ('min' in request && !connection.hasBounds) {
+          const message = `tryIncrement needs Cairn 0.8: upgrade ${connection.endpoint}.`;
+          throw new CairnError('UNIMPLEMENTED', message);
+        }
         if (attempts.maybeApplied) {
           attempt++;
         } else {

@@ -213,7 +213,7 @@ export class Client<T = string> {
   ): Promise<IncrementResult<number | bigint>> {
     const scope = check.call(options, ['min', 'max', ...INCREMENT_OPTIONS]);
     const request = incrementOf(key, delta, options);
-    // With a bound, a node of release 0.7 refuses the call, instead of leaving out the time left.
+    // There is always a min, which keeps the call from a node of release 0.7.
     const min = 'min' in options ? check.int64(options.min, 'min') : LEAST_INT64;
     const max = 'max' in options ? check.int64(options.max, 'max') : undefined;
     if (max !== undefined && min > max) throw new RangeError('min must not be greater than max');

@@ -30,6 +30,8 @@ const unchanged = (bytes: Buffer) => bytes;
 export class Connection implements Link {
   maxMessageBytes = 4 << 20;
   streamBytes = LEAST_STREAM_BYTES;
+  /** False for a node of release 0.7, which would ignore the bounds of an increment. */
+  hasBounds = false;
   /** The answer to the last health check. */
   wasServing = true;
   readonly #client: grpc.Client;

@@ -48,6 +48,7 @@ export class Nodes implements Cluster {
     this.#check(connection.endpoint, described);
     this.limits = required(described.limits);
     connection.maxMessageBytes = this.limits.maxMessageBytes;
+    connection.hasBounds = described.capabilities.includes('PAGES');
     this.offsets.onDescription(described.shards);
     this.#nextRefreshAt = performance.now() + REFRESH_MILLIS;
   }

@@ -39,6 +39,7 @@ export class Node {
   maxUnansweredBytes = 8 << 20;
   watches = new Set();
   isServing = true;
+  capabilities = ['SET_EXPIRY', 'PAGES'];
   limits = { maxKeyBytes: 8, maxKeysPerRequest: 1000, maxMessageBytes: 4 << 20 };
 
   static async start(test, name = 'node', maxCalls = 4096) {
@@ -91,7 +92,7 @@ export class Node {
       { shard: 1, epoch: 1 },
       { shard: 2, epoch: 1, start: Buffer.from('x') },
     ];
-    return { capabilities: ['SET_EXPIRY'], shards, limits: this.limits };
+    return { capabilities: this.capabilities, shards, limits: this.limits };
   }
 
   Get() {

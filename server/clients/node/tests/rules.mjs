@@ -68,6 +68,15 @@ describe('a bundle without node_modules', () => {
   });
 });
 
+test('a node of release 0.7 gets no bounds to ignore', async (t) => {
+  const node = await Node.start(t);
+  node.capabilities = ['SET_EXPIRY'];
+  const store = connect(t, node);
+  await fails('UNIMPLEMENTED', store.tryIncrement('a', 1, { max: 5 }));
+  equal(node.requests('Increment'), []);
+  equal(await store.increment('a'), 1);
+});
+
 describe('an overload', () => {
   test('delays a call that has time, once the retry budget is spent', async (t) => {
     const node = await Node.start(t);

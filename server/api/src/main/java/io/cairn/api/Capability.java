@@ -1,6 +1,7 @@
 package io.cairn.api;
 
 import io.cairn.v1.DescribeResponse;
+import io.cairn.v1.IncrementRequest;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
@@ -19,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 public enum Capability {
   /**
-   * The call {@code Page}, and the bounds of an increment. An older node refuses both by itself, so
-   * no request needs to be held back.
+   * The call {@code Page}, and the bounds of an increment. An older node refuses the call by
+   * itself, but it would ignore the bounds.
    */
   PAGES;
 
@@ -56,7 +57,7 @@ public enum Capability {
 
   /** Returns the capability that a request needs; null if every supported node understands it. */
   public static @Nullable Capability neededByOrNull(Object request) {
-    return null;
+    return request instanceof IncrementRequest sum && (sum.hasMin() || sum.hasMax()) ? PAGES : null;
   }
 
   /** Returns the sentence for a request that was not sent because its node lacks this. */

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.util.List;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -41,6 +42,19 @@ class OlderNodeTest extends FakeClusterTest {
 
     announce(Capability.names());
     assertThat(client.putIf(FIRST_KEY, FIRST_KEY, Condition.absent()).done()).isTrue();
+  }
+
+  @Test
+  void aNodeOfRelease07GetsNoBoundsToIgnore() {
+    announce(Capability.names().subList(0, Capability.names().indexOf("PAGES")));
+    client.put(FIRST_KEY, FIRST_KEY); // opens the stream
+    node.requests.clear();
+
+    assertThatExceptionOfType(CairnException.class)
+        .isThrownBy(() -> client.tryIncrement(FIRST_KEY, 1, Bounds.atMost(5)))
+        .withMessageContaining("lacks PAGES")
+        .matches(refusal -> refusal.reason() == Failure.UNIMPLEMENTED && !refusal.outcomeUnknown());
+    assertThat(node.requests).isEmpty();
   }
 
   private void announce(List<String> capabilities) {
