@@ -113,7 +113,7 @@ async function cairn(): Promise<Store> {
         const sessions = new CairnSessionStore(text);
         const session = { cookie: { originalMaxAge: null }, user: any()[1].toString('base64') };
         const id = crypto.randomUUID();
-        await promisify(sessions.set.bind(sessions))(id, session);
+        await promisify((done: (error?: unknown) => void) => sessions.set(id, session, done))();
         const get = promisify(sessions.get.bind(sessions));
         return async () => ((await get(id)) as typeof session | null)?.user === session.user;
       }
