@@ -89,6 +89,7 @@ class RecipesTest {
   }
 
   @Test
+  @Tag("cluster")
   @Tag("soak")
   void theRecipesAreExactWhileTheLeaderIsKilledAndShardsSplit() throws Exception {
     try (CairnCluster cluster = CairnCluster.start(3);

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /** Visitors log in, change their ids and log out while one node after the other is killed. */
+@Tag("cluster")
 @Tag("soak")
 @CairnTest(nodes = 3, settings = "split-keys=spring-session/8,spring-session/users")
 class SessionFailoverTest {
