@@ -161,16 +161,30 @@ class ReadOverloadTest extends OwnNodeTest {
   }
 
   @Test
+  void aSmallMultiGetOfCachedKeysNeedsNoReaderThread() {
+    startFailing(Map.of());
+    kv.put(put("k", 10));
+    CountDownLatch release = new CountDownLatch(1);
+    engines.holdReads(release);
+    try {
+      MultiGetRequest keys = multiGet("k", 100).toBuilder().addKeys(TestNodes.bytes("no")).build();
+      assertThat(kv.multiGet(keys).getValuesList()).filteredOn(it -> it.hasValue()).hasSize(100);
+    } finally {
+      release.countDown();
+    }
+  }
+
+  @Test
   void aBurstOfReadsWaitsForTheReaderThreads() throws Exception {
     startFailing(Map.of("storage.read-threads", "1"));
     CountDownLatch release = new CountDownLatch(1);
     engines.holdReads(release);
     List<ListenableFuture<MultiGetResponse>> reads = new ArrayList<>();
-    reads.add(KvGrpc.newFutureStub(channel).multiGet(multiGet("k", 1)));
+    reads.add(KvGrpc.newFutureStub(channel).multiGet(multiGet("k", 129)));
     await().until(() -> inFlightBytes(node) > 0);
     double oneRead = inFlightBytes(node);
     while (reads.size() < 300) {
-      reads.add(KvGrpc.newFutureStub(channel).multiGet(multiGet("k", 1)));
+      reads.add(KvGrpc.newFutureStub(channel).multiGet(multiGet("k", 129)));
     }
     try {
       await().until(() -> inFlightBytes(node) == 300 * oneRead);

@@ -15,6 +15,7 @@ import io.cairn.v1.PutRequest;
 import io.cairn.v1.TxnPut;
 import io.cairn.v1.TxnRequest;
 import io.cairn.v1.TxnWrite;
+import java.util.Collections;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import org.awaitility.core.ThrowingRunnable;
@@ -64,7 +65,8 @@ class SlowCallsTest extends OwnNodeTest {
 
     CountDownLatch disk = new CountDownLatch(1);
     engines.holdReads(disk);
-    MultiGetRequest read = MultiGetRequest.newBuilder().addKeys(bytes("c/1")).build();
+    MultiGetRequest read = // too many keys for the event loop
+        MultiGetRequest.newBuilder().addAllKeys(Collections.nCopies(200, bytes("c/1"))).build();
     try {
       expect(
           () ->

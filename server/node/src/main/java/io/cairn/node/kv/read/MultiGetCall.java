@@ -42,9 +42,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A read of several keys, on all the shards that they belong to. It reads each key as a {@link
- * ReadCall} does. Its share of the node's memory budget grows with each value that it finds.
+ * ReadCall} does, so a small one goes to a reader thread only from the first key that needs the
+ * disk. Its share of the node's memory budget grows with each value that it finds.
  */
 public final class MultiGetCall {
+  /** The most keys, and bytes of values, that an event loop reads itself. */
+  private static final int QUICK_KEYS = 128;
+
+  private static final int QUICK_BYTES = 64 << 10;
 
   /** The keys of one shard. */
   private static final class Part {
@@ -52,6 +57,9 @@ public final class MultiGetCall {
 
     /** The positions of the keys in the request. */
     final List<Integer> places = new ArrayList<>();
+
+    /** The number of keys that have been read. */
+    int readCount;
 
     /** The newest offset that the call saw in the pending tail. */
     long newestSeen = ReadBarrier.NOTHING_PENDING;
@@ -106,6 +114,7 @@ public final class MultiGetCall {
   private final byte[][] keys;
   private final @Nullable Value[] values;
   private long valueBytes;
+  private boolean hasNotedLeaders;
 
   public MultiGetCall(
       CallContext callContext,
@@ -166,6 +175,9 @@ public final class MultiGetCall {
     if (locked.decrementAndGet() > 0 || answered.get()) {
       return;
     }
+    if (keys.length <= QUICK_KEYS && read(readers, true)) {
+      return;
+    }
     try {
       readers.add(new AllKeys(readers));
     } catch (RejectedExecutionException closed) {
@@ -183,18 +195,21 @@ public final class MultiGetCall {
 
     @Override
     public void read() {
-      MultiGetCall.this.read(readers);
+      var _ = MultiGetCall.this.read(readers, false);
+      caller.flush();
     }
 
     @Override
     public int keyCount() {
-      return keys.length;
+      return keys.length - parts.values().stream().mapToInt(part -> part.readCount).sum();
     }
 
     @Override
     public void announce(HintBatch batch) {
       for (Part part : parts.values()) {
-        part.places.forEach(place -> batch.add(part.shard, keys[place]));
+        part.places
+            .subList(part.readCount, part.places.size())
+            .forEach(place -> batch.add(part.shard, keys[place]));
       }
     }
 
@@ -224,14 +239,23 @@ public final class MultiGetCall {
     }
   }
 
-  /** Reads all keys. Runs on a reader thread. */
-  private void read(DiskReads readers) {
+  /**
+   * Reads the keys that are left. Returns false if a reader thread must continue.
+   *
+   * @param isQuick true on a thread that must not wait for the disk, or copy much
+   */
+  private boolean read(DiskReads readers, boolean isQuick) {
     if (caller.isGone()) {
-      return;
+      return true;
     }
     try {
-      if (noteWhoLeads()) {
-        parts.values().forEach(this::readKeys);
+      if (hasNotedLeaders || noteWhoLeads()) {
+        hasNotedLeaders = true;
+        for (Part part : parts.values()) {
+          if (!readKeys(part, isQuick)) {
+            return false;
+          }
+        }
         refuseIfMoved();
       }
     } catch (RuntimeException failed) {
@@ -240,7 +264,7 @@ public final class MultiGetCall {
     if (!answered.get()) {
       awaitCommitted(readers);
     }
-    caller.flush();
+    return true;
   }
 
   /**
@@ -296,28 +320,38 @@ public final class MultiGetCall {
     }
   }
 
-  /** Reads the keys of a shard, unless the call is refused before. */
-  private void readKeys(Part part) {
-    for (int i = 0; i < part.places.size() && !answered.get(); i++) {
-      int place = part.places.get(i);
-      keep(place, valueOrNull(part, keys[place]));
+  /** Reads the keys of a shard, unless the call is refused before. Returns as {@link #read}. */
+  private boolean readKeys(Part part, boolean isQuick) {
+    for (; part.readCount < part.places.size() && !answered.get(); part.readCount++) {
+      if ((isQuick && valueBytes > QUICK_BYTES)
+          || !readKey(part, part.places.get(part.readCount), isQuick)) {
+        return false;
+      }
     }
+    return true;
   }
 
-  private static @Nullable Value valueOrNull(Part part, byte[] bytes) {
-    Key key = Key.of(bytes);
+  /** Returns false if a quick read would need the disk. */
+  private boolean readKey(Part part, int place, boolean isQuick) {
+    Key key = Key.of(keys[place]);
     Shard shard = part.shard;
     PendingTail.Entry entry = shard.pendingTail().newestOrNull(key);
     if (entry != null) {
       part.newestSeen = Math.max(part.newestSeen, entry.offset());
-      return isOverdue(part, key, entry.expiryMillis())
-          ? null
-          : Lookup.valueOrNull(entry, shard.clock());
+      if (!isOverdue(part, key, entry.expiryMillis())) {
+        keep(place, Lookup.valueOrNull(entry, shard.clock()));
+      }
+      return true;
     }
-    StoredRecord record = shard.store().get(bytes);
-    return record == null || isOverdue(part, key, record.expiryMillis())
-        ? null
-        : Lookup.valueOrNull(record, shard.clock());
+    StoredRecord record =
+        isQuick ? shard.store().getCached(keys[place]) : shard.store().get(keys[place]);
+    if (record != null && record.isNotCached()) {
+      return false;
+    }
+    if (record != null && !isOverdue(part, key, record.expiryMillis())) {
+      keep(place, Lookup.valueOrNull(record, shard.clock()));
+    }
+    return true;
   }
 
   /** Also notes the key if it is. */
