@@ -460,7 +460,7 @@ public final class CairnClient implements AutoCloseable {
 
   static <T extends @Nullable Object> T await(CompletableFuture<T> future, boolean write) {
     try {
-      return future.get();
+      return AnswerPolling.OF_PROCESS.get(future);
     } catch (ExecutionException e) {
       RuntimeException thrown = thrownBy(e);
       thrown.fillInStackTrace(); // shows the caller's stack instead of the event loop's

@@ -250,7 +250,8 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   private void takePage() throws InterruptedException {
     client.callbacks().requireMayBlock();
     try {
-      PageResponse answer = (askedPage == null ? askForPage(true) : askedPage).get();
+      PageResponse answer =
+          AnswerPolling.OF_PROCESS.get(askedPage == null ? askForPage(true) : askedPage);
       page = answer.getEntriesList().iterator();
       isLastPage = !answer.hasRest();
       range = isLastPage ? range : KeyRange.fromWire(answer.getRest());
