@@ -181,8 +181,12 @@ final class Browser implements AutoCloseable {
 
   /** Returns when the old document is gone. */
   void reload() throws InterruptedException {
-    run("document.body.replaceChildren()");
+    run("window.isOld = true");
     call("Page.reload", Map.of());
+    await()
+        .atMost(PATIENCE)
+        .ignoreExceptions() // for a moment there is no document
+        .until(() -> run("window.isOld === undefined").get("value").getAsBoolean());
   }
 
   /** Returns the visible texts whose contrast is below the 4.5 of WCAG's level AA. */
