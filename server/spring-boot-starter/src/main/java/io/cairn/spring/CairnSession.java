@@ -33,7 +33,7 @@ public final class CairnSession implements Session {
   private static final Set<String> USER_ATTRIBUTES =
       Set.of(PRINCIPAL_NAME_INDEX_NAME, "SPRING_SECURITY_CONTEXT");
 
-  /** What the sessions of a repository share. */
+  /** The state that all sessions of a repository share. */
   record Context(SessionRecords records, Codec<Object> codec, SessionIdGenerator ids) {}
 
   private final Context context;

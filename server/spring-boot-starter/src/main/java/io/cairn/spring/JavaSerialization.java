@@ -37,7 +37,7 @@ final class JavaSerialization implements Codec<Object> {
   /** A sparse hash table has more slots than its serialized form has bytes. */
   private static final int MAX_ELEMENTS_PER_BYTE = 8;
 
-  /** What Spring's web framework and Spring Security put into sessions. */
+  /** The types that Spring's web framework and Spring Security store in sessions. */
   private static final List<String> OF_SESSIONS =
       List.of(
           "jakarta.validation",

@@ -4,7 +4,7 @@ import io.cairn.compare.report.Report;
 import java.io.IOException;
 import java.util.List;
 
-/** What {@link SideBySide} measures, and where it reports. Each side runs one of the loads. */
+/** The settings of a {@link SideBySide} run. Each side runs one of the loads. */
 record Plan(Options options, List<Side> sides, List<Workload> loads, Report report) {
   /** Makes the plans that follow the first, while the nodes stay. */
   interface Source {

@@ -67,7 +67,7 @@ final class Turns {
     Place holder;
     long heldSinceNanos = System.nanoTime();
 
-    /** What the preceding turn wrote, until the holder commits; null if that is unknown. */
+    /** The writes of the preceding turn, kept until the holder commits; null if unknown. */
     ReadSet.@Nullable Found inherited;
 
     Line(Subject subject, Place holder) {

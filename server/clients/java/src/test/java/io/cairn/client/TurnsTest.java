@@ -13,7 +13,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 
-/** Who waits for whom. A turn lasts for an hour here, so a wrong wait fails by the timeout. */
+/** Tests the order of turns. A turn lasts an hour here, so a wrong wait times out. */
 class TurnsTest {
 
   private static final long HOUR = Duration.ofHours(1).toNanos();

@@ -10,7 +10,7 @@ import java.util.function.ToDoubleFunction;
  * @param target the ratio that the figure should reach; 0 for none
  */
 record Row(String name, Contender own, Contender other, Figure figure, double target, Pace pace) {
-  /** What a row compares. */
+  /** The figure that a row compares. */
   enum Figure {
     RATE("rate", Turn::perSecond),
     TIME("time", turn -> 1 / turn.perSecond()),
