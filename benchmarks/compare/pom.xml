@@ -24,7 +24,7 @@
   <properties>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <jetcd.version>0.8.7</jetcd.version>
+    <jetcd.version>0.8.8</jetcd.version>
     <lettuce.version>7.9.0.RELEASE</lettuce.version>
     <lettuce.netty.version>4.2.22.Final</lettuce.netty.version>
     <jedis.version>8.0.2</jedis.version>

@@ -62,7 +62,7 @@
               <skip>${skipTests}</skip>
               <outputDirectory>${project.build.directory}/s3proxy</outputDirectory>
               <artifactItems>
-                <artifactItem><groupId>org.gaul</groupId><artifactId>s3proxy</artifactId><version>4.1.0</version><classifier>jar-with-dependencies</classifier><destFileName>s3proxy.jar</destFileName></artifactItem>
+                <artifactItem><groupId>org.gaul</groupId><artifactId>s3proxy</artifactId><version>4.1.1</version><classifier>jar-with-dependencies</classifier><destFileName>s3proxy.jar</destFileName></artifactItem>
               </artifactItems>
             </configuration>
           </execution>
