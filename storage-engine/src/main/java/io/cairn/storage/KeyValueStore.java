@@ -37,6 +37,16 @@ public interface KeyValueStore extends AutoCloseable {
   /** Opens a cursor on a snapshot of the store. Close it: an open cursor keeps old data on disk. */
   StoreCursor scan(ScanRange range);
 
+  /**
+   * Like {@link #scan}, for a short scan on a thread that must not wait for the disk, or work for
+   * long.
+   *
+   * @throws NotCachedException here or from a step of the cursor, if the scan needs the disk, or
+   *     passes many records, bytes or tombstones. After many such scans in a row, some are not
+   *     tried.
+   */
+  StoreCursor scanCached(ScanRange range);
+
   /** Like {@link #scan}, but leaves the cache to the data that is in use. */
   StoreCursor scanUncached(ScanRange range);
 

@@ -323,7 +323,7 @@ final class FailingEngines implements PlainEngines {
           throw new ReplicaLog.LogFullException("planted: the disk is full", new IOException());
         }
       }
-      case "get", "multiGet" -> readWaits.await();
+      case "get", "scan" -> readWaits.await();
       case "estimateKeys" -> estimators.add(Thread.currentThread().getName());
       case "adapt" -> hasAdapted = true;
       case "deadlines" -> onDeadlines.run();

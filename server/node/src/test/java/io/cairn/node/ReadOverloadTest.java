@@ -17,6 +17,7 @@ import io.cairn.v1.GetResponse;
 import io.cairn.v1.KvGrpc;
 import io.cairn.v1.MultiGetRequest;
 import io.cairn.v1.MultiGetResponse;
+import io.cairn.v1.PageRequest;
 import io.cairn.v1.PutRequest;
 import io.cairn.v1.PutResponse;
 import io.cairn.v1.ScanRequest;
@@ -161,7 +162,7 @@ class ReadOverloadTest extends OwnNodeTest {
   }
 
   @Test
-  void aSmallMultiGetOfCachedKeysNeedsNoReaderThread() {
+  void aSmallMultiGetOrPageOfCachedKeysNeedsNoReaderThread() {
     startFailing(Map.of());
     kv.put(put("k", 10));
     CountDownLatch release = new CountDownLatch(1);
@@ -169,6 +170,8 @@ class ReadOverloadTest extends OwnNodeTest {
     try {
       MultiGetRequest keys = multiGet("k", 100).toBuilder().addKeys(TestNodes.bytes("no")).build();
       assertThat(kv.multiGet(keys).getValuesList()).filteredOn(it -> it.hasValue()).hasSize(100);
+      assertThat(kv.page(PageRequest.newBuilder().setLimit(10).build()).getEntriesList())
+          .hasSize(1);
     } finally {
       release.countDown();
     }

@@ -18,6 +18,7 @@ import io.cairn.storage.compaction.KeyCountEstimator;
 import io.cairn.storage.db.RocksHandles;
 import io.cairn.storage.format.RocksDbBatch;
 import io.cairn.storage.format.StoreFormat;
+import io.cairn.storage.read.CacheUse;
 import io.cairn.storage.read.KeyReader;
 import io.cairn.storage.read.MetaReader;
 import io.cairn.storage.table.CheckpointReader;
@@ -153,12 +154,17 @@ public final class RocksDbStore implements KeyValueStore {
 
   @Override
   public StoreCursor scan(ScanRange range) {
-    return parts.cursors.open(range, true);
+    return parts.cursors.open(range, CacheUse.FILL);
+  }
+
+  @Override
+  public StoreCursor scanCached(ScanRange range) {
+    return parts.cursors.open(range, CacheUse.ONLY);
   }
 
   @Override
   public StoreCursor scanUncached(ScanRange range) {
-    return parts.cursors.open(range, false);
+    return parts.cursors.open(range, CacheUse.BYPASS);
   }
 
   @Override

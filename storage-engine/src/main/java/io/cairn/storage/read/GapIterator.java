@@ -9,6 +9,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.PerfContext;
 import org.rocksdb.ReadOptions;
+import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
@@ -29,6 +30,9 @@ final class GapIterator implements AutoCloseable {
    * tombstones, and adds that many to {@link #skipped()}.
    */
   private static final int EMPTY_STRETCH_KEYS = 8;
+
+  /** Walking over this many deleted keys costs about as much as a short scan. */
+  static final int MIN_GAP_KEYS = 16;
 
   private static final GapList NO_GAPS = new GapList();
 
@@ -54,16 +58,13 @@ final class GapIterator implements AutoCloseable {
 
   private long skipped;
 
-  /**
-   * @param usesCaches false to ignore the gaps, and to leave the block cache as it is
-   */
   GapIterator(
       RocksHandles handles,
       TombstoneGaps ofStore,
       byte[] start,
       byte[] end,
       boolean reverse,
-      boolean usesCaches) {
+      CacheUse caches) {
     this.handles = handles;
     this.start = start;
     this.end = end;
@@ -77,8 +78,11 @@ final class GapIterator implements AutoCloseable {
       taken = handles.db.getSnapshot();
     }
     snapshot = taken;
-    gaps = usesCaches ? before : NO_GAPS;
-    options = new ReadOptions().setSnapshot(snapshot).setFillCache(usesCaches);
+    gaps = caches == CacheUse.BYPASS ? NO_GAPS : before;
+    options = new ReadOptions().setSnapshot(snapshot).setFillCache(caches != CacheUse.BYPASS);
+    if (caches == CacheUse.ONLY) {
+      options.setReadTier(ReadTier.BLOCK_CACHE_TIER).setMaxSkippableInternalKeys(MIN_GAP_KEYS);
+    }
   }
 
   /** Returns the snapshot's applied offset. Call it before the first step. */

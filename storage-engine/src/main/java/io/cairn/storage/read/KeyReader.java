@@ -20,26 +20,11 @@ import org.rocksdb.RocksDBException;
  * otherwise from RocksDB. Thread-safe.
  *
  * <p>{@link #getCached} must not wait for the disk, so it lets RocksDB use only its memtables and
- * block cache. A <i>miss</i> is a call that RocksDB cannot answer from those, and the caller then
- * has to repeat the read with {@link #get}. If most calls miss, asking RocksDB is wasted work. So
- * this class keeps a score of the recent misses, and while that is high, it reports some calls as
- * misses without asking. At the highest score, only one call in 16 asks RocksDB.
+ * block cache. If that is not enough, the caller has to repeat the read with {@link #get}. The try
+ * costs a fifth of a read from the kernel's page cache, so a {@link MissScore} skips it while most
+ * reads miss.
  */
 public final class KeyReader {
-  /**
-   * What a miss adds to {@link #missScore}. A hit takes a quarter off the score, so eight hits
-   * bring the score of one miss back to 0.
-   */
-  private static final int MISS = 16;
-
-  /**
-   * After a miss, the score divided by this number gives the {@link #assumedMisses}. So four misses
-   * in a row make the next call skip RocksDB, eight make two calls skip it, and so on up to 15.
-   */
-  private static final int SCORE_PER_ASSUMED = 4 * MISS;
-
-  private static final int MAX_SCORE = 15 * SCORE_PER_ASSUMED;
-
   private final RocksHandles handles;
   private final StoreRows rows;
 
@@ -48,18 +33,7 @@ public final class KeyReader {
 
   private final Prefetcher prefetcher;
   private final LongAdder readNanos = new LongAdder();
-
-  /**
-   * Rises with each miss of {@link #getCached} in the block cache, and falls with each hit. Threads
-   * may overwrite each other's counts, which affects only speed.
-   */
-  private int missScore;
-
-  /**
-   * The number of coming calls of {@link #getCached} that will not ask RocksDB. Asking costs a
-   * fifth of a read from the kernel's page cache, and is wasted if most reads miss.
-   */
-  private int assumedMisses;
+  private final MissScore misses = new MissScore();
 
   public KeyReader(RocksHandles handles, StoreRows rows, ReadHints hints, ReadCost cost) {
     this.handles = handles;
@@ -101,15 +75,14 @@ public final class KeyReader {
       if (isKnown(row)) {
         return row;
       }
-      if (assumedMisses > 0) {
-        assumedMisses--;
+      if (misses.skipsRead()) {
         return StoredRecord.notCached();
       }
-      if (missScore > 0 && isOnDiskOnly(key)) {
+      if (misses.hasRecentMiss() && isOnDiskOnly(key)) {
         return missed();
       }
       StoredRecord found = read(handles.cachedReadOptions, key);
-      missScore = missScore * 3 / 4;
+      misses.onHit();
       return found;
     } catch (RocksDBException e) {
       if (StoreErrors.isIncomplete(e)) {
@@ -132,8 +105,7 @@ public final class KeyReader {
   }
 
   private StoredRecord missed() {
-    missScore = Math.min(missScore + MISS, MAX_SCORE);
-    assumedMisses = missScore / SCORE_PER_ASSUMED;
+    misses.onMiss();
     return StoredRecord.notCached();
   }
 
@@ -169,13 +141,12 @@ public final class KeyReader {
     ReadBuffers scratch = ReadBuffers.ofThread();
     byte[] storedKey = scratch.storedKey(key);
     int keyLength = key.length + 1;
-    byte[] stored = scratch.value;
-    int length = handles.db.get(readOptions, storedKey, 0, keyLength, stored, 0, stored.length);
-    if (length > stored.length) {
-      byte[] large = handles.db.get(readOptions, storedKey, 0, keyLength);
-      stored = large == null ? stored : large;
-      length = large == null ? RocksDB.NOT_FOUND : large.length;
-    }
+    byte[] stored;
+    int length = 0;
+    do {
+      stored = scratch.value(length);
+      length = handles.db.get(readOptions, storedKey, 0, keyLength, stored, 0, stored.length);
+    } while (length > stored.length);
     if (length == RocksDB.NOT_FOUND) {
       rows.onRead(stamp, key, stored, 0);
       return null;

@@ -1,6 +1,7 @@
 package io.cairn.storage.read;
 
 import io.cairn.storage.KeyValueStore;
+import io.cairn.storage.NotCachedException;
 import io.cairn.storage.OpenCursor;
 import io.cairn.storage.ScanRange;
 import io.cairn.storage.StoreCursor;
@@ -17,6 +18,7 @@ public final class OpenCursors {
   private final TombstoneGaps gaps;
   private final ReadCost cost;
   private final Set<RocksDbCursor> cursors = ConcurrentHashMap.newKeySet();
+  private final MissScore misses = new MissScore();
   private final AtomicLong endedSnapshotOffset = new AtomicLong(Long.MAX_VALUE);
 
   public OpenCursors(RocksHandles handles, TombstoneGaps gaps, ReadCost cost) {
@@ -25,14 +27,14 @@ public final class OpenCursors {
     this.cost = cost;
   }
 
-  /**
-   * @param usesCaches false to ignore the gaps, and to leave the block cache as it is
-   */
-  public StoreCursor open(ScanRange range, boolean usesCaches) {
+  public StoreCursor open(ScanRange range, CacheUse caches) {
+    if (caches == CacheUse.ONLY && misses.skipsRead()) {
+      throw new NotCachedException();
+    }
     return handles.call(
         "scan",
         () -> {
-          RocksDbCursor cursor = new RocksDbCursor(handles, gaps, this, range, usesCaches);
+          RocksDbCursor cursor = new RocksDbCursor(handles, gaps, this, range, caches);
           cost.onScan();
           cursors.add(cursor);
           return cursor;
@@ -47,6 +49,11 @@ public final class OpenCursors {
   public Map<Set<OpenCursor>, Long> keptBytes(List<OpenCursor> measured, int samples) {
     return handles.call(
         "measuring its snapshots", () -> new SnapshotSpace(handles, measured).measure(samples));
+  }
+
+  /** Counts the cursors that use {@link CacheUse#ONLY only} the caches. */
+  MissScore misses() {
+    return misses;
   }
 
   /** Notes that a cursor has released its snapshot. */

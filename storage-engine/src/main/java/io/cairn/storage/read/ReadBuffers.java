@@ -18,14 +18,17 @@ final class ReadBuffers {
   private static final Map<Thread, ReadBuffers> KEPT =
       Collections.synchronizedMap(new WeakHashMap<>());
 
-  /** Larger values need a second call of RocksDB. */
   private static final int VALUE_BYTES = 16 << 10;
 
-  final byte[] value = new byte[VALUE_BYTES];
   final ByteBuffer firstByte = ByteBuffer.allocateDirect(1);
 
   /** RocksDB's count for this thread, when {@link Prefetcher} last looked at it. */
   long indexAndFilterReads;
+
+  private final byte[] value = new byte[VALUE_BYTES];
+
+  /** Spares large values a second lookup, and is kept only until the next garbage collection. */
+  private WeakReference<byte[]> largeValue = new WeakReference<>(value);
 
   private byte[] storedKey = new byte[256];
   private ByteBuffer directKey = ByteBuffer.allocateDirect(256);
@@ -37,6 +40,16 @@ final class ReadBuffers {
 
   static ReadBuffers ofThread() {
     return Objects.requireNonNull(OF_THREAD.get().get());
+  }
+
+  /** Returns the largest buffer for a value, which has at least this length. */
+  byte[] value(int leastBytes) {
+    byte[] buffer = Objects.requireNonNullElse(largeValue.get(), value);
+    if (buffer.length < leastBytes) {
+      buffer = new byte[leastBytes];
+      largeValue = new WeakReference<>(buffer);
+    }
+    return buffer;
   }
 
   byte[] storedKey(byte[] key) {

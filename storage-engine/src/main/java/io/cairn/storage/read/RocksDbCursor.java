@@ -1,5 +1,6 @@
 package io.cairn.storage.read;
 
+import io.cairn.storage.NotCachedException;
 import io.cairn.storage.OpenCursor;
 import io.cairn.storage.ScanRange;
 import io.cairn.storage.StoreClosedException;
@@ -7,6 +8,7 @@ import io.cairn.storage.StoreCursor;
 import io.cairn.storage.StoreException;
 import io.cairn.storage.StoredRecord;
 import io.cairn.storage.db.RocksHandles;
+import io.cairn.storage.db.StoreErrors;
 import io.cairn.storage.format.StoreFormat;
 import io.cairn.storage.format.StoredValue;
 import java.util.Arrays;
@@ -30,15 +32,18 @@ final class RocksDbCursor implements StoreCursor, OpenCursor {
 
   private static final int KEPT_VALUE_BYTES = 64 << 10;
 
-  /** Walking over this many deleted keys costs about as much as a short scan. */
-  private static final int MIN_GAP_KEYS = 16;
+  /** The bytes of records that a cursor reads if it may use {@link CacheUse#ONLY only} caches. */
+  private static final int QUICK_BYTES = 64 << 10;
+
+  /** A step costs about as much as copying this many bytes. */
+  private static final int STEP_BYTES = 256;
 
   private final RocksHandles handles;
   private final TombstoneGaps gaps;
   private final OpenCursors owner;
   private final boolean reverse;
   private final boolean keysOnly;
-  private final boolean usesCaches;
+  private final CacheUse caches;
   private final byte[] lowerBound;
   private final byte[] upperBound;
   private final long appliedOffset;
@@ -54,8 +59,10 @@ final class RocksDbCursor implements StoreCursor, OpenCursor {
    * The tombstones that a step must skip for its range to be reported as a gap. Doubles with each
    * gap, so that a long scan does not stop at thousands of small ones.
    */
-  private long leastGapKeys = MIN_GAP_KEYS;
+  private long leastGapKeys = GapIterator.MIN_GAP_KEYS;
 
+  private long readBytes;
+  private boolean hasGivenUp;
   private boolean started;
   private boolean hasSteppedBack;
   private boolean ended;
@@ -71,11 +78,7 @@ final class RocksDbCursor implements StoreCursor, OpenCursor {
 
   /** Call it only between {@link RocksHandles#enter} and {@link RocksHandles#exit}. */
   RocksDbCursor(
-      RocksHandles handles,
-      TombstoneGaps gaps,
-      OpenCursors owner,
-      ScanRange range,
-      boolean usesCaches)
+      RocksHandles handles, TombstoneGaps gaps, OpenCursors owner, ScanRange range, CacheUse caches)
       throws RocksDBException {
     this.handles = handles;
     this.gaps = gaps;
@@ -83,15 +86,18 @@ final class RocksDbCursor implements StoreCursor, OpenCursor {
     reverse = range.reverse();
     keysOnly = range.keysOnly();
     valueScratch = new byte[keysOnly ? StoredValue.MAX_HEADER_BYTES : FIRST_VALUE_BYTES];
-    this.usesCaches = usesCaches;
+    this.caches = caches;
     lowerBound = StoreFormat.lowerBound(range.start());
     upperBound = StoreFormat.upperBound(range.end());
     writtenBeforeBytes = handles.writtenBytes();
-    keys = new GapIterator(handles, gaps, lowerBound, upperBound, reverse, usesCaches);
+    keys = new GapIterator(handles, gaps, lowerBound, upperBound, reverse, caches);
     try {
       appliedOffset = keys.readAppliedOffset();
     } catch (RocksDBException | RuntimeException e) {
       keys.close();
+      if (e instanceof RocksDBException failed && isMiss(failed)) {
+        throw giveUp();
+      }
       throw e;
     }
   }
@@ -107,15 +113,31 @@ final class RocksDbCursor implements StoreCursor, OpenCursor {
       if (freed) {
         throw new StoreClosedException("the cursor is closed");
       }
+      if (hasGivenUp) {
+        throw new NotCachedException();
+      }
       wasRead = true;
       return !ended && step();
     } catch (RocksDBException e) {
+      if (isMiss(e)) {
+        throw giveUp();
+      }
       failure = handles.errors.of("scan", e);
       throw failure;
     } finally {
       inUse.unlock();
       handles.exit();
     }
+  }
+
+  private boolean isMiss(RocksDBException e) {
+    return caches == CacheUse.ONLY && StoreErrors.isIncomplete(e);
+  }
+
+  private NotCachedException giveUp() {
+    hasGivenUp = true;
+    owner.misses().onMiss();
+    return new NotCachedException();
   }
 
   private boolean step() throws RocksDBException {
@@ -128,7 +150,10 @@ final class RocksDbCursor implements StoreCursor, OpenCursor {
       keys.continueAt(StoreFormat.lowerBound(key));
     }
     ended = !keys.step();
-    if (usesCaches && !isRepeat && keys.skipped() >= leastGapKeys) {
+    if (caches != CacheUse.BYPASS && !isRepeat && keys.skipped() >= leastGapKeys) {
+      if (caches == CacheUse.ONLY) {
+        throw giveUp(); // the repetition learns the gap
+      }
       leastGapKeys *= 2;
       byte[] left = isFirst ? null : StoreFormat.lowerBound(key);
       byte[] reached = ended ? null : keys.current().key();
@@ -157,6 +182,10 @@ final class RocksDbCursor implements StoreCursor, OpenCursor {
 
   private void readValue(RocksIterator iterator) {
     int length = iterator.value(valueScratch, 0, valueScratch.length);
+    readBytes += STEP_BYTES + (long) key.length + (keysOnly ? 0 : length);
+    if (caches == CacheUse.ONLY && readBytes > QUICK_BYTES) {
+      throw giveUp();
+    }
     if (length > valueScratch.length && !keysOnly) {
       valueScratch = new byte[Math.max(length, 2 * valueScratch.length)];
       length = iterator.value(valueScratch, 0, valueScratch.length);
@@ -287,6 +316,9 @@ final class RocksDbCursor implements StoreCursor, OpenCursor {
       freed = true;
       keys.close();
       owner.onFreed(this);
+      if (caches == CacheUse.ONLY && !hasGivenUp) {
+        owner.misses().onHit();
+      }
     }
   }
 }

@@ -108,7 +108,7 @@ public final class TombstoneGaps {
       return;
     }
     boolean isProven = false;
-    try (GapIterator live = new GapIterator(handles, this, start, end, false, true)) {
+    try (GapIterator live = new GapIterator(handles, this, start, end, false, CacheUse.FILL)) {
       for (int keys = 0; !isProven && keys < GapList.MAX_SPLITS; keys++) {
         isProven = !live.step() || !takeOut(live.current().key());
       }

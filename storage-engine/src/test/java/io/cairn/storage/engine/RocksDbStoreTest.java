@@ -2,9 +2,13 @@ package io.cairn.storage.engine;
 
 import static io.cairn.storage.StoreTesting.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.cairn.storage.KeyValueStore;
+import io.cairn.storage.NotCachedException;
+import io.cairn.storage.ScanRange;
 import io.cairn.storage.StoreBatch;
+import io.cairn.storage.StoreCursor;
 import io.cairn.storage.StoreOptions;
 import io.cairn.storage.StoreTesting;
 import io.cairn.storage.StoredRecord;
@@ -12,6 +16,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -98,6 +104,56 @@ class RocksDbStoreTest extends KeyValueStoreContract {
             .isEqualTo((long) i);
       }
       assertThat(misses).hasSizeGreaterThan(keys / 8);
+    }
+  }
+
+  @Test
+  void aCachedScanReadsAllOrGivesUp() {
+    fill(2_000, 1024, 0);
+    store.close();
+    try (StoreResources empty = StoreResources.open(StoreTesting.SMALL);
+        KeyValueStore opened =
+            RocksDbStore.open(directory.resolve("store"), StoreTesting.SMALL, empty)) {
+      for (boolean reverse : List.of(false, true)) {
+        int first = reverse ? 1_000 : 100;
+        ScanRange head = new ScanRange(numbered(first), numbered(first + 10), false, false);
+        ScanRange page = new ScanRange(numbered(first), numbered(first + 40), reverse, false);
+        assertThat(count(opened::scan, head)).isEqualTo(10);
+        assertThatThrownBy(() -> count(opened::scanCached, page))
+            .isInstanceOf(NotCachedException.class);
+
+        assertThat(count(opened::scan, page)).isEqualTo(40);
+        assertThat(count(opened::scanCached, page)).isEqualTo(40);
+      }
+    }
+  }
+
+  @Test
+  void aCachedScanGivesUpAtManyBytesOrTombstones() {
+    fill(200, 1024, 0);
+    ScanRange hundred = new ScanRange(numbered(0), numbered(100), false, false);
+    assertThat(count(store::scan, ScanRange.all())).isEqualTo(200);
+    assertThatThrownBy(() -> count(store::scanCached, hundred))
+        .isInstanceOf(NotCachedException.class);
+
+    try (StoreBatch batch = store.newBatch()) {
+      IntStream.range(0, 90).forEach(i -> batch.delete(numbered(i), 0, numbered(i).length));
+      store.apply(batch, store.appliedOffset() + 90);
+    }
+    assertThatThrownBy(() -> count(store::scanCached, hundred))
+        .isInstanceOf(NotCachedException.class);
+    assertThat(count(store::scan, hundred)).isEqualTo(10);
+    assertThat(count(store::scanCached, hundred)).as("the gap is known now").isEqualTo(10);
+    assertThat(store.openCursors()).isEmpty();
+  }
+
+  private static int count(Function<ScanRange, StoreCursor> scan, ScanRange range) {
+    try (StoreCursor cursor = scan.apply(range)) {
+      int count = 0;
+      while (cursor.next()) {
+        count++;
+      }
+      return count;
     }
   }
 

@@ -260,6 +260,11 @@ public final class PendingTail {
     return sorted;
   }
 
+  /** True if no operation on a single key is pending. May be called from any thread. */
+  public boolean hasNoEntries() {
+    return entries.isEmpty();
+  }
+
   /** True if {@link #entries} was called since the last call. A long tail makes that slow. */
   public boolean takeWasCopied() {
     return wasCopied.getAndSet(false);

@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MultiGetCall {
   /** The most keys, and bytes of values, that an event loop reads itself. */
-  private static final int QUICK_KEYS = 128;
+  static final int QUICK_KEYS = 128;
 
   private static final int QUICK_BYTES = 64 << 10;
 

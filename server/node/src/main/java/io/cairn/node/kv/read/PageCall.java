@@ -16,19 +16,23 @@ import io.cairn.node.shard.Shards;
 import io.cairn.node.trace.Trace;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.replica.WriteResult;
+import io.cairn.storage.KeyValueStore;
+import io.cairn.storage.NotCachedException;
 import io.cairn.storage.ScanRange;
+import io.cairn.storage.StoreCursor;
 import io.cairn.v1.Entry;
 import io.cairn.v1.PageRequest;
 import io.cairn.v1.PageResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A short scan of one shard, with one answer. It sees what a {@link ScanCall} would, but it holds
- * its snapshot only while a reader thread fills the answer. So it needs no place among the open
- * scans, and waits in the queue of the multi-gets.
+ * its snapshot only while it fills the answer, so it needs no place among the open scans. The event
+ * loop reads a small page of cached data itself. Any other waits in the queue of the multi-gets.
  */
 public final class PageCall extends PendingRead implements DiskReads.DiskRead {
   /** Approximate bytes of an entry in the answer, besides its key and value. */
@@ -91,6 +95,14 @@ public final class PageCall extends PendingRead implements DiskReads.DiskRead {
 
   @Override
   protected void onReadable() {
+    Shard shard = part.shard();
+    shard.countReads(1, part.range().start());
+    boolean copiesTail = view == ScanView.PENDING_TOO && !shard.pendingTail().hasNoEntries();
+    if (!copiesTail
+        && request.getLimit() <= MultiGetCall.QUICK_KEYS
+        && tryRead(KeyValueStore::scanCached)) {
+      return;
+    }
     try {
       readers.add(this);
     } catch (RejectedExecutionException closed) {
@@ -100,10 +112,15 @@ public final class PageCall extends PendingRead implements DiskReads.DiskRead {
 
   @Override
   public void read() {
+    var _ = tryRead(KeyValueStore::scan);
+  }
+
+  /** Returns false if a reader thread must begin again. */
+  private boolean tryRead(BiFunction<KeyValueStore, ScanRange, StoreCursor> scan) {
     if (caller.isGone()) {
-      return;
+      return true;
     }
-    try (ShardCursor cursor = view.openOrNull(part, beganNanos(), share)) {
+    try (ShardCursor cursor = view.openOrNull(part, beganNanos(), share, scan)) {
       if (cursor == null) {
         refuse(answers.notAdmitted(Failure.OVERLOADED));
       } else if (shards.table().has(part)) {
@@ -111,9 +128,12 @@ public final class PageCall extends PendingRead implements DiskReads.DiskRead {
       } else {
         onRefused(WriteResult.Refusal.MOVED);
       }
+    } catch (NotCachedException _) {
+      return false;
     } catch (RuntimeException failed) {
       refuse(ScanCall.isRevoked(failed) ? ScanCall.REVOKED : answers.ofUnread(failed));
     }
+    return true;
   }
 
   private void fill(ShardCursor cursor) {

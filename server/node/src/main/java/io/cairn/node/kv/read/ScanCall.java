@@ -13,6 +13,7 @@ import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.ShardTable;
 import io.cairn.replication.core.record.Key;
 import io.cairn.replication.core.replica.WriteResult;
+import io.cairn.storage.KeyValueStore;
 import io.cairn.storage.ScanRange;
 import io.cairn.storage.StoreException;
 import io.cairn.v1.Seen;
@@ -367,7 +368,8 @@ final class ScanCall {
       return false;
     }
     Shard shard = next.shard();
-    ShardCursor opened = view.openOrNull(next, enteredNanos, share);
+    shard.countReads(1, next.range().start());
+    ShardCursor opened = view.openOrNull(next, enteredNanos, share, KeyValueStore::scan);
     if (opened == null) {
       refuse(answers.notAdmitted(Failure.OVERLOADED));
       return false;

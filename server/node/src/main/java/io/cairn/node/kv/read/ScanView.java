@@ -6,10 +6,13 @@ import io.cairn.node.shard.Shard;
 import io.cairn.node.shard.ShardTable;
 import io.cairn.replication.core.replica.ReplicaStatus;
 import io.cairn.replication.core.replica.WriteResult;
+import io.cairn.storage.KeyValueStore;
+import io.cairn.storage.ScanRange;
 import io.cairn.storage.StoreCursor;
 import io.cairn.v1.Consistency;
 import io.cairn.v1.Seen;
 import java.util.List;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The data of a shard that a scan or a page sees. */
@@ -52,8 +55,13 @@ enum ScanView {
    * that the shard has not been split meanwhile.
    *
    * @param enteredNanos a time before the scan began to wait for the shard
+   * @param scan opens the store's cursor
    */
-  @Nullable ShardCursor openOrNull(ShardTable.Part part, long enteredNanos, Share share) {
+  @Nullable ShardCursor openOrNull(
+      ShardTable.Part part,
+      long enteredNanos,
+      Share share,
+      BiFunction<KeyValueStore, ScanRange, StoreCursor> scan) {
     Shard shard = part.shard();
     ReplicaStatus.Due overdue = shard.status().overdue();
     TailCopy tail = null;
@@ -63,8 +71,7 @@ enum ScanView {
         return null;
       }
     }
-    shard.countReads(1, part.range().start());
-    StoreCursor stored = shard.store().scan(part.range());
+    StoreCursor stored = scan.apply(shard.store(), part.range());
     if (this == NEWEST) {
       overdue = OverdueKeys.forSnapshot(shard, enteredNanos, stored.appliedOffset());
     }
