@@ -10,7 +10,7 @@ const PART_BYTES = 1 << 20;
 const PARTS_AT_ONCE = 4;
 const ROUND_ENTRIES = 4096;
 const ROUND_BYTES = 4 << 20;
-const BATCH_ENTRIES = 500;
+const BATCH_ENTRIES = 1000;
 const BATCH_BYTES = 256 << 10;
 /** The approximate cost of an entry besides its key and value. */
 const ENTRY_BYTES = 100;

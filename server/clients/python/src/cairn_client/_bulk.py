@@ -12,7 +12,7 @@ from ._parallel import in_parallel
 
 # The window is well within a shard's retry window, so a batch can be retried after a failover.
 _WINDOW_ENTRIES, _WINDOW_BYTES = 4096, 4 << 20
-_BATCH_ENTRIES, _BATCH_BYTES = 500, 256 << 10
+_BATCH_ENTRIES, _BATCH_BYTES = 1000, 256 << 10
 _ENTRY_BYTES = 100  # besides the key and the value
 _REQUESTS_IN_FLIGHT = 32
 # These say nothing about other entries.
