@@ -199,7 +199,7 @@ final class WatchStreams implements AutoCloseable {
     void start() {
       carrier.reconnect();
       call.start(this, node.headers(client.principal()));
-      call.request(ahead.firstRequest());
+      call.request(1);
       call.sendMessage(request);
       call.halfClose();
     }

@@ -58,6 +58,7 @@ public final class ReadAhead {
 
   private final @Nullable Budget budget;
   private long heldBytes;
+  private int heldMessages;
 
   /**
    * True while the stream holds so much that it requests no message. The sender can still fill the
@@ -72,14 +73,10 @@ public final class ReadAhead {
     this.budget = budget;
   }
 
-  /** Returns the number of messages to request when the stream starts. */
-  public int firstRequest() {
-    return budget == null ? MESSAGES : 1;
-  }
-
   public synchronized Verdict onArrived(WatchResponse message) {
     if (budget == null) {
-      return Verdict.KEEP;
+      // Asking now, on the event loop, spares the reader a task for that loop.
+      return ++heldMessages < MESSAGES ? Verdict.KEEP_AND_REQUEST : Verdict.KEEP;
     }
     long bytes = bytes(message);
     if (hasEnded
@@ -105,7 +102,7 @@ public final class ReadAhead {
   /** Returns true if another message is to be requested. */
   public synchronized boolean onTaken(WatchResponse message) {
     if (budget == null || hasEnded) {
-      return !hasEnded;
+      return !hasEnded && heldMessages-- == MESSAGES;
     }
     heldBytes -= bytes(message);
     boolean resumes = isPaused && heldBytes < BYTES;

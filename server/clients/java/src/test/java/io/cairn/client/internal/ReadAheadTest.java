@@ -42,6 +42,18 @@ class ReadAheadTest {
   }
 
   @Test
+  void withoutABudgetAStreamHoldsTwoMessagesAndAQuickReaderRequestsNone() {
+    ReadAhead stream = new ReadAhead(null);
+    assertThat(stream.onArrived(message(10))).isEqualTo(ReadAhead.Verdict.KEEP_AND_REQUEST);
+    assertThat(stream.onTaken(message(10))).isFalse();
+
+    assertThat(stream.onArrived(message(10))).isEqualTo(ReadAhead.Verdict.KEEP_AND_REQUEST);
+    assertThat(stream.onArrived(message(10))).isEqualTo(ReadAhead.Verdict.KEEP);
+    assertThat(stream.onTaken(message(10))).isTrue();
+    assertThat(stream.onTaken(message(10))).isFalse();
+  }
+
+  @Test
   void aPausedStreamResumesOnceWhenItsReaderHasCaughtUp() {
     ReadAhead stream = new ReadAhead(budget);
     stream.onArrived(message(10));
