@@ -2,6 +2,7 @@ package io.cairn.cli;
 
 import com.sun.management.OperatingSystemMXBean;
 import io.cairn.rig.AotCache;
+import java.io.File;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
@@ -23,17 +24,28 @@ public final class AotCacheBuilder {
   /**
    * @param args the beginning of the caches' file names, their id, and optionally "beside-node"
    */
-  public static void main(String[] args) throws IOException {
+  public static void main(String[] args) throws IOException, InterruptedException {
     if (args.length > 2
         && ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
         && system.getTotalMemorySize() < MIN_MEMORY_BYTES) {
       return;
     }
     List<String> options = ManagementFactory.getRuntimeMXBean().getInputArguments();
-    new AotCache(Path.of(args[0] + "-commands.aot"), args[1])
-        .maybeMake(training(options, CommandTraining.class, options));
-    new AotCache(Path.of(args[0] + "-node.aot"), args[1])
-        .maybeMake(training(options, NodeTraining.class, List.of()));
+    maybeMake(
+        args[0] + "-commands.aot", args[1], training(options, CommandTraining.class, options));
+    maybeMake(args[0] + "-node.aot", args[1], training(options, NodeTraining.class, List.of()));
+  }
+
+  /** A new cache gets a checksum in {@code CACHE.sum}, by which the launcher finds damage. */
+  private static void maybeMake(String cache, String id, List<String> training)
+      throws IOException, InterruptedException {
+    if (new AotCache(Path.of(cache), id).maybeMake(training)) {
+      new ProcessBuilder("cksum")
+          .redirectInput(new File(cache))
+          .redirectOutput(new File(cache + ".sum"))
+          .start()
+          .waitFor();
+    }
   }
 
   private static List<String> training(List<String> options, Class<?> main, List<String> args) {

@@ -54,6 +54,15 @@ class AotCacheIT {
         .hasSizeLessThan(40);
   }
 
+  @Test
+  void theChecksumsSpareJavaItsOwnCheck() {
+    String[] arguments = node.handle().info().arguments().orElseThrow();
+
+    assertThat(arguments)
+        .anyMatch(argument -> argument.startsWith("-XX:AOTCache="))
+        .doesNotContain("-XX:+VerifySharedSpaces");
+  }
+
   /** Only a restore that has written its keys loads this class. */
   @Test
   void theTrainingOfCommandsHasRunToItsEnd() throws Exception {

@@ -128,6 +128,10 @@ final class CairnProcess implements AutoCloseable {
     return command;
   }
 
+  ProcessHandle handle() {
+    return process.handle();
+  }
+
   String address() {
     return address;
   }

@@ -30,7 +30,7 @@ class LauncherTest {
       while [ $# -gt 0 ]; do
         case $1 in
           -XX:AOTCache=*) printf 'fast\\n%s\\n' "${1##*/}" ;;
-          -XX:MaxRAM=* | -XX:ActiveProcessorCount=* | -XX:TrimNative* | -XX:-UseP*) echo "$1" ;;
+          -XX:MaxRAM=* | -XX:ActiveProcessorCount=* | -XX:TrimNative* | -XX:-UseP* | *VerifyShared*) echo "$1" ;;
           start) while [ -n "${UNTIL:-}" ] && [ ! -s "$UNTIL" ]; do :; done ;;
           io.cairn.cli.AotCacheBuilder)
             mkdir "$2-node.aot.training"
@@ -39,6 +39,7 @@ class LauncherTest {
             rm -r "$2-node.aot.training"
             for cache in "$2-commands.aot" "$2-node.aot"; do
               echo archive >"$cache"
+              cksum <"$cache" >"$cache.sum"
               { echo "$3" && echo 8; } >"$cache.id"
             done
             exit
@@ -156,6 +157,18 @@ class LauncherTest {
 
     assertThat(run("get", Map.of())).contains("java-25-commands.aot");
     assertThat(run("start", Map.of())).contains("java-25-node.aot");
+  }
+
+  @Test
+  void javaChecksACacheOnlyIfItsChecksumIsWrongOrMissing() throws Exception {
+    run("version", WAIT);
+    assertThat(run("get", Map.of())).startsWith("fast\n").doesNotContain("VerifySharedSpaces");
+
+    Files.writeString(aotCache.resolve("java-25-commands.aot"), "damaged\n");
+    Files.delete(aotCache.resolve("java-25-node.aot.sum"));
+
+    assertThat(run("get", Map.of())).contains("-XX:+VerifySharedSpaces");
+    assertThat(run("start", Map.of())).contains("-XX:+VerifySharedSpaces");
   }
 
   /** Without it, an image that a killed build has left half done would never get the other. */

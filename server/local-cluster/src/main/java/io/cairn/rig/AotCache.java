@@ -62,17 +62,18 @@ public record AotCache(Path archive, String id) {
    * killed process leaves at most one folder, which the next one deletes.
    *
    * @param training JVM options and a main class that uses the classes. It gets an empty folder.
+   * @return true if this call has made the cache
    */
-  public void maybeMake(List<String> training) throws IOException {
+  public boolean maybeMake(List<String> training) throws IOException {
     try (FileChannel idFile = FileChannel.open(beside(".id"), CREATE, READ, WRITE);
         FileLock lock = idFile.tryLock()) {
       if (lock == null || !isDue(idFile)) {
-        return;
+        return false;
       }
       Path folder = beside(".training");
       LocalNodes.delete(folder);
       if (Files.getFileStore(beside(".id")).getUsableSpace() < MIN_FREE_BYTES) {
-        return;
+        return false;
       }
       Files.createDirectories(folder);
       try {
@@ -83,6 +84,7 @@ public record AotCache(Path archive, String id) {
         // The training of a killed process may still run, so each has a folder of its own.
         long bytes = train(training, Files.createTempDirectory(folder, "run"));
         idFile.write(UTF_8.encode(idFileTextFor(bytes)), 0);
+        return bytes > 0;
       } finally {
         LocalNodes.delete(folder);
       }
