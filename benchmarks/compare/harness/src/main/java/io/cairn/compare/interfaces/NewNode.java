@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The time from a new node's launch until it does 80 % of its rate, under gets and puts of a warm
- * client. The first turn, which is the warm-up, finds that rate.
+ * client. That rate is the one at the end of the same turn, because the machine's speed varies
+ * between turns.
  */
 final class NewNode implements Contender {
   private static final double SHARE = 0.8;
@@ -31,7 +32,6 @@ final class NewNode implements Contender {
 
   private final @Nullable Path distribution;
   private final double warmSeconds;
-  private double warmRate = Double.POSITIVE_INFINITY;
 
   /**
    * Creates the side of a build.
@@ -64,12 +64,9 @@ final class NewNode implements Contender {
       client.ask("connect " + node.endpoint());
       client.ask("ready 60");
       client.ask("fill " + DATA.size() + " " + DATA.valueBytes());
-      List<Double> rates = loadUntilFast(client);
       long nanos = System.nanoTime() - beganNanos;
-      if (Double.isInfinite(warmRate)) {
-        warmRate = Spread.of(rates.subList(rates.size() * 3 / 4, rates.size())).median();
-        System.err.println(label() + " reaches " + Math.round(warmRate) + " calls a second");
-      }
+      List<Double> rates = load(client);
+      nanos += windowsUntilFast(rates) * WINDOW_MILLIS * 1_000_000L;
       return new Turn(1, 0, nanos, ofNode.usedSince(), new ProcessorTime.Used(0, 0));
     } finally {
       node.child().kill();
@@ -77,19 +74,27 @@ final class NewNode implements Contender {
     }
   }
 
-  private List<Double> loadUntilFast(ClientProcess client)
-      throws IOException, InterruptedException {
+  private List<Double> load(ClientProcess client) throws IOException, InterruptedException {
     String load = "run YCSB_A %d %s 0 0 %d".formatted(IN_FLIGHT, DATA.toWord(), WINDOW_MILLIS);
     List<Double> rates = new ArrayList<>();
-    double recent;
     do {
       Measured window = Measured.parse(client.ask(load));
       if (window.failed() > 0) {
         throw client.child().failure("had " + window.failed() + " failed calls");
       }
       rates.add(window.rate());
-      recent = rates.reversed().stream().limit(WINDOWS).mapToDouble(rate -> rate / WINDOWS).sum();
-    } while (recent < SHARE * warmRate && rates.size() * WINDOW_MILLIS < warmSeconds * 1_000);
+    } while (rates.size() * WINDOW_MILLIS < warmSeconds * 1_000);
     return rates;
+  }
+
+  private static int windowsUntilFast(List<Double> rates) {
+    double warmRate = Spread.of(rates.subList(rates.size() * 2 / 3, rates.size())).median();
+    for (int end = WINDOWS; end < rates.size(); end++) {
+      double sum = rates.subList(end - WINDOWS, end).stream().mapToDouble(rate -> rate).sum();
+      if (sum / WINDOWS >= SHARE * warmRate) {
+        return end;
+      }
+    }
+    return rates.size();
   }
 }

@@ -45,7 +45,7 @@ final class Rows {
     rows.add(bulk.restores().atLeast(1.5));
     Path before = options.distributionBeforeOrNull();
     if (before != null) {
-      double seconds = options.nodeWarmUpSeconds();
+      double seconds = 1.5 * options.warmUpSeconds;
       rows.add(
           new Row("start/new-node", new NewNode(null, seconds), new NewNode(before, seconds))
               .atMost(Figure.TIME, 0.6)
