@@ -91,10 +91,12 @@ final class LockWait implements OpenResources.Resource {
               + " reentrant.");
     }
     state.openResources().add(this);
+    state.locks().onWaitBegun();
     try {
       requireNotStopped();
       return awaitOrNull();
     } finally {
+      state.locks().onWaitEnded();
       state.openResources().remove(this);
       ended.complete(true);
       if (lastFailure == null) { // otherwise no node answers
@@ -172,7 +174,8 @@ final class LockWait implements OpenResources.Resource {
             new Write(state, key.length, owner.length),
             id -> put.setWriteId(id).build(),
             state.timer().nanoTime())
-        .inStream(ticket != 0) // many waiters would leave no gRPC call for the holder's renewal
+        // Separate calls of all waiters would leave none for the holder's renewal.
+        .inStream(state.locks().hasManyWaiters())
         .startUrgently();
   }
 

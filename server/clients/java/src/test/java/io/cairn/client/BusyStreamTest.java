@@ -141,26 +141,27 @@ class BusyStreamTest {
 
   /** Thousands of such puts as separate calls would use up the connection's limit of calls. */
   @Test
-  @SuppressWarnings("unchecked")
-  void aWaiterThatHasATicketStaysInTheQueue() throws InterruptedException {
+  void onlyTheFirstOfManyWaitersOvertakeTheQueue() throws InterruptedException {
     List<CompletableFuture<?>> puts = queuePuts(10, 1);
-    CompletableFuture<Boolean> hasTicket = new CompletableFuture<>();
-    node.faults.add((_, caller) -> {
-      ((StreamObserver<PutResponse>) caller)
-          .onNext(PutResponse.newBuilder().setNotMet(true).setTicket(7).build());
-      caller.onCompleted();
-      hasTicket.complete(true);
-    });
+    IntStream.range(0, Locks.FEW_WAITERS)
+        .forEach(_ -> node.faults.add((apply, caller) -> held.add(() -> answer(apply, caller))));
+    List<Thread> waiters = new ArrayList<>();
+    for (int i = 0; i < Locks.FEW_WAITERS + 20; i++) {
+      byte[] key = bytes("lock" + i);
+      Thread waiter =
+          Thread.ofPlatform().start(() -> client.lock(key, Duration.ofMinutes(10)).close());
+      await()
+          .pollInterval(Duration.ofMillis(1))
+          .until(() -> !waiter.isAlive() || waiter.getState() == Thread.State.TIMED_WAITING);
+      waiters.add(waiter);
+    }
+    await().until(() -> held.size() == 1 + Locks.FEW_WAITERS);
 
-    Thread waiter =
-        Thread.ofPlatform().start(() -> client.lock(bytes("lock"), Duration.ofMinutes(10)).close());
-    hasTicket.join();
-    await().until(() -> !waiter.isAlive() || waiter.getState() == Thread.State.TIMED_WAITING);
-
-    assertThat(node.requests).filteredOn(PutRequest.class::isInstance).hasSize(3);
-    held.remove().run();
+    assertThat(waiters).as("none has had an answer").allMatch(Thread::isAlive);
+    held.forEach(Runnable::run);
     puts.forEach(CompletableFuture::join);
-    waiter.join();
-    assertThat(node.requests).filteredOn(PutRequest.class::isInstance).hasSize(13);
+    for (Thread waiter : waiters) {
+      waiter.join();
+    }
   }
 }
