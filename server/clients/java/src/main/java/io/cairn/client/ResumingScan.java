@@ -31,8 +31,6 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import java.lang.ref.Cleaner;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.concurrent.CompletableFuture;
@@ -40,7 +38,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  * of the range, it reports the remaining range, and the scan continues at another node. At most two
  * chunks wait here unread. The node sends the next one when the caller has read one.
  *
- * <p>A scan with a small limit needs no stream. It asks each shard for a {@linkplain PageCalls
+ * <p>A scan with a small limit needs no stream. It asks each shard for a {@linkplain ScanPages
  * page}.
  *
  * <p>If the stream breaks, another one is opened after the last item that the caller got, from
@@ -84,14 +81,8 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   /** Null until the scan opens a stream or a snapshot. */
   private Cleaner.@Nullable Cleanable cleanup;
 
-  /** Turns the entries of a page into items; null if the scan reads streams. */
-  private @Nullable Function<Entry, T> ofPage;
-
-  /** The page that was asked for, and has not been taken yet. */
-  private @Nullable CompletableFuture<PageResponse> askedPage;
-
-  private Iterator<Entry> page = Collections.emptyIterator();
-  private boolean isLastPage;
+  /** Null if the scan reads streams. */
+  private @Nullable ScanPages<T> pages;
 
   /** The part of the range that earlier nodes have not covered. */
   private KeyRange range;
@@ -135,7 +126,11 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     ConsistencyLevel asked = options.oneMoment() ? ConsistencyLevel.STRONG : options.level();
     this.level = asked == null ? client.options().defaultLevel() : asked;
     this.retries = new ScanRetries(client, isStrong());
-    ofPage = PageCalls.canServe(options) ? rpc.ofPageOrNull() : null;
+    Function<Entry, T> toItem = PageCalls.canServe(options) ? rpc.ofPageOrNull() : null;
+    pages =
+        toItem == null
+            ? null
+            : new ScanPages<>(client, toItem, this::pageRequest, () -> seen(map()));
   }
 
   /**
@@ -198,8 +193,8 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     if ((options.limit() > 0 && returned >= options.limit())
         || (snapshot != null && !snapshot.hasPart())) {
       close();
-    } else if (ofPage != null) {
-      stepThroughPages(ofPage);
+    } else if (pages != null) {
+      step(pages);
     } else if (current.stream == null) {
       open();
     } else {
@@ -207,13 +202,12 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
     }
   }
 
-  private void stepThroughPages(Function<Entry, T> toItem) throws InterruptedException {
-    if (page.hasNext()) {
-      next = toItem.apply(page.next());
-    } else if (isLastPage) {
+  private void step(ScanPages<T> source) throws InterruptedException {
+    next = source.nextOrNull();
+    if (next == null && source.isAtLastPage()) {
       close();
-    } else {
-      takePage();
+    } else if (next == null) {
+      takePage(source);
     }
   }
 
@@ -223,38 +217,25 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
    * @return null if the scan reads streams
    */
   @Nullable CompletableFuture<PageResponse> askAheadOrNull() {
-    return ofPage == null ? null : askForPage(false);
+    return pages == null ? null : pages.ask(false);
   }
 
-  private CompletableFuture<PageResponse> askForPage(boolean mayWait) {
-    PageRequest request =
-        PageRequest.newBuilder()
-            .setRange(range.toWire())
-            .setReverse(options.reverse())
-            .setLimit((int) itemsLeft())
-            .setConsistency(level.toWire())
-            .setAfter(after())
-            .setMaxStalenessMillis(client.maxStalenessMillis(level))
-            .setKeysOnly(rpc.keysOnly())
-            .build();
-    Supplier<PageRequest> attempt =
-        () ->
-            level == ConsistencyLevel.SESSION
-                ? request.toBuilder().addAllSeen(seen(map())).build()
-                : request;
-    CompletableFuture<PageResponse> asked = PageCalls.of(client, request, attempt).start(mayWait);
-    askedPage = asked;
-    return asked;
+  private PageRequest pageRequest() {
+    return PageRequest.newBuilder()
+        .setRange(range.toWire())
+        .setReverse(options.reverse())
+        .setLimit((int) itemsLeft())
+        .setConsistency(level.toWire())
+        .setAfter(after())
+        .setMaxStalenessMillis(client.maxStalenessMillis(level))
+        .setKeysOnly(rpc.keysOnly())
+        .build();
   }
 
-  private void takePage() throws InterruptedException {
-    client.callbacks().requireMayBlock();
+  private void takePage(ScanPages<T> source) throws InterruptedException {
     try {
-      PageResponse answer =
-          AnswerPolling.OF_PROCESS.get(askedPage == null ? askForPage(true) : askedPage);
-      page = answer.getEntriesList().iterator();
-      isLastPage = !answer.hasRest();
-      range = isLastPage ? range : KeyRange.fromWire(answer.getRest());
+      PageResponse answer = source.take();
+      range = answer.hasRest() ? KeyRange.fromWire(answer.getRest()) : range;
       if (answer.hasRead()) {
         read.add(Positions.span(answer.getRead()));
       }
@@ -262,9 +243,8 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
       if (!(e.getCause() instanceof CairnException refused && PageCalls.needsStream(refused))) {
         throw fail(e);
       }
-      ofPage = null;
+      pages = null;
     }
-    askedPage = null;
   }
 
   @Override
@@ -589,8 +569,8 @@ final class ResumingScan<Q, A, T> implements CloseableIterator<T> {
   public void close() {
     finished = true;
     next = null;
-    if (askedPage != null) {
-      askedPage.cancel(true);
+    if (pages != null) {
+      pages.cancel();
     }
     if (cleanup != null) {
       cleanup.clean();
