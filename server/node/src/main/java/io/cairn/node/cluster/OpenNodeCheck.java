@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * a new node polls the members of the metadata quorum. It serves no client until a majority of them
  * has answered, and stops if any is stricter than itself.
  *
- * <p>A node that has passed this check stops only if a majority of the members becomes stricter, so
+ * <p>A node that has passed this check stops only for a {@link StricterMajority} of the members, so
  * that one stray configuration file cannot stop a cluster. A node with an access file is checked
  * only once, so that a cluster can add a client CA node by node.
  *
@@ -34,6 +34,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class OpenNodeCheck implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(OpenNodeCheck.class);
+  private static final String ACCESS_FILE = "access.file";
   private static final long WAITING_PAUSE_MILLIS = 50;
   private static final long SERVING_PAUSE_MILLIS = 1_000;
 
@@ -43,6 +44,7 @@ public final class OpenNodeCheck implements AutoCloseable {
   private final ClusterNode cluster;
   private final FailStop failStop;
   private final NodeThread thread;
+  private final StricterMajority majority = new StricterMajority();
 
   /** The answers of the current poll, by node id. Empty for a member that has failed to answer. */
   private final Map<Integer, CompletableFuture<Optional<AccessAnswer>>> poll = new TreeMap<>();
@@ -107,18 +109,22 @@ public final class OpenNodeCheck implements AutoCloseable {
   private void evaluatePoll(List<Integer> members) {
     int open = members.contains(config.nodeId()) ? 1 : 0;
     List<Integer> closed = new ArrayList<>();
+    int withUsers = 0;
     String lacking = "";
     for (var asked : poll.entrySet()) {
       AccessAnswer answer = asked.getValue().join().orElse(null);
       String setting = answer == null ? null : lackingOrNull(answer);
       if (setting != null) {
         closed.add(asked.getKey());
+        withUsers += setting.equals(ACCESS_FILE) ? 1 : 0;
         lacking = setting;
       } else if (answer != null && members.contains(asked.getKey())) {
         open++;
       }
     }
-    if (hasPassed ? !members.isEmpty() && 2 * closed.size() > members.size() : !closed.isEmpty()) {
+    if (hasPassed
+        ? majority.mustStop(members.size(), open, closed.size(), withUsers, System.nanoTime())
+        : !closed.isEmpty()) {
       access.holdBack(true);
       record(false);
       failStop.fail(
@@ -145,7 +151,7 @@ public final class OpenNodeCheck implements AutoCloseable {
   /** Returns the setting by which a member keeps out callers whom this node would serve. */
   private @Nullable String lackingOrNull(AccessAnswer member) {
     if (!member.getOpen() && !hasUsers()) {
-      return "access.file";
+      return ACCESS_FILE;
     }
     return member.getRequiresCertificate() && !config.network().requiresCertificate()
         ? "tls.client-ca"
