@@ -2,7 +2,6 @@ package io.cairn.cli;
 
 import com.sun.management.OperatingSystemMXBean;
 import io.cairn.rig.AotCache;
-import java.io.File;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
@@ -36,15 +35,11 @@ public final class AotCacheBuilder {
     maybeMake(args[0] + "-node.aot", args[1], training(options, NodeTraining.class, List.of()));
   }
 
-  /** A new cache gets a checksum in {@code CACHE.sum}, by which the launcher finds damage. */
   private static void maybeMake(String cache, String id, List<String> training)
       throws IOException, InterruptedException {
-    if (new AotCache(Path.of(cache), id).maybeMake(training)) {
-      new ProcessBuilder("cksum")
-          .redirectInput(new File(cache))
-          .redirectOutput(new File(cache + ".sum"))
-          .start()
-          .waitFor();
+    AotCache made = new AotCache(Path.of(cache), id);
+    if (made.maybeMake(training)) {
+      made.writeChecksum();
     }
   }
 

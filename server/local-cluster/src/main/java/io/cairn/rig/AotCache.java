@@ -91,6 +91,15 @@ public record AotCache(Path archive, String id) {
     }
   }
 
+  /** Writes {@code ARCHIVE.sum}, by which {@code bin/cairn} finds damage faster than the JVM. */
+  public void writeChecksum() throws IOException, InterruptedException {
+    new ProcessBuilder("cksum")
+        .redirectInput(archive.toFile())
+        .redirectOutput(beside(".sum").toFile())
+        .start()
+        .waitFor();
+  }
+
   private boolean isDue(FileChannel idFile) throws IOException {
     ByteBuffer content = ByteBuffer.allocate(idFileTextFor(Long.MAX_VALUE).getBytes(UTF_8).length);
     idFile.read(content, 0);
