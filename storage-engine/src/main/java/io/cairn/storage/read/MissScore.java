@@ -10,8 +10,8 @@ package io.cairn.storage.read;
  */
 final class MissScore {
   /**
-   * What a miss adds to the score. A hit takes a quarter off, so eight hits bring the score of one
-   * miss back to 0.
+   * A miss raises the score by this much, and a hit lowers it by a quarter. Eight hits therefore
+   * cancel one miss.
    */
   private static final int MISS = 16;
 

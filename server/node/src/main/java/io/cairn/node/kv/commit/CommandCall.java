@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * is answered, or until a large answer has been sent.
  */
 class CommandCall<R> extends ShardHost {
-  /** What all calls of a node share. */
+  /** The node's services and limits, which every call needs. */
   record Context(CallContext calls, DiskReads diskReads, Limits limits) {
     /**
      * Returns the shard that runs the command or, if the command has keys in several shards,
