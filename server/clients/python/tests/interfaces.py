@@ -37,8 +37,11 @@ def _loop():
 
 
 def _on_error(loop, context):
-    # While a test runs a second loop, an old gRPC wakes both for each event, and one finds nothing.
-    if not isinstance(context.get("exception"), BlockingIOError):
+    # gRPC has one event queue for all loops. While a test runs a second loop, this one may wake up
+    # and find nothing, or find the end of a cancelled call whose loop is closed.
+    error = context.get("exception")
+    is_foreign = isinstance(error, BlockingIOError) or str(error) == "Event loop is closed"
+    if not (is_foreign and "PollerCompletionQueue" in context["message"]):
         print(context, flush=True)
         os._exit(1)
 
