@@ -66,7 +66,7 @@ final class NewNode implements Contender {
       client.ask("fill " + DATA.size() + " " + DATA.valueBytes());
       long nanos = System.nanoTime() - beganNanos;
       List<Double> rates = load(client);
-      nanos += windowsUntilFast(rates) * WINDOW_MILLIS * 1_000_000L;
+      nanos += 1_000_000L * WINDOW_MILLIS * windowsUntilFast(rates);
       return new Turn(1, 0, nanos, ofNode.usedSince(), new ProcessorTime.Used(0, 0));
     } finally {
       node.child().kill();
