@@ -24,9 +24,7 @@
   <properties>
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <jetcd.version>0.8.8</jetcd.version>
-    <!-- jetcd names 4.5.32, which the build cannot download. -->
-    <vertx.version>4.5.38</vertx.version>
+    <jetcd.version>0.8.7</jetcd.version>
     <lettuce.version>7.9.0.RELEASE</lettuce.version>
     <lettuce.netty.version>4.2.22.Final</lettuce.netty.version>
     <jedis.version>8.0.2</jedis.version>
@@ -47,7 +45,6 @@
       <dependency><groupId>io.cairn.compare</groupId><artifactId>compare-harness</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.cairn</groupId><artifactId>cairn-server-client</artifactId><version>0.8.0</version></dependency>
       <dependency><groupId>io.etcd</groupId><artifactId>jetcd-core</artifactId><version>${jetcd.version}</version></dependency>
-      <dependency><groupId>io.vertx</groupId><artifactId>vertx-grpc</artifactId><version>${vertx.version}</version></dependency>
       <dependency><groupId>io.lettuce</groupId><artifactId>lettuce-core</artifactId><version>${lettuce.version}</version></dependency>
       <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId><version>${hdrhistogram.version}</version></dependency>
       <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId><version>${jspecify.version}</version></dependency>
