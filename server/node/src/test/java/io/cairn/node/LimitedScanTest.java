@@ -157,6 +157,20 @@ class LimitedScanTest extends ClassNodeTest {
   }
 
   @Test
+  void aClearOfAnEmptyRangeDoesNothing() {
+    store.transact(tx -> {
+      tx.clear(KeyRange.between("q/4", "q/4"));
+      return tx.get("q/4");
+    });
+    store.transact(tx -> {
+      tx.put("q/4", "2");
+      tx.clear(KeyRange.between("q/4", "q/4"));
+      return true;
+    });
+    assertThat(store.scan("q/").values()).containsExactly("1", "2", "1", "1");
+  }
+
+  @Test
   void aMultiGetSeesTheOwnWritesAndChecksEachKeyThatItHasRead() {
     List<String> keys = List.of("q/8", "q/1", "q/2", "q/4", "q/6", "q/8");
     List<String> seen = new ArrayList<>();

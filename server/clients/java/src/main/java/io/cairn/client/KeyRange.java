@@ -94,6 +94,10 @@ public final class KeyRange {
     return contains(other.start()) || other.contains(start());
   }
 
+  boolean endsAtItsStart() {
+    return end().length > 0 && Arrays.equals(start(), end());
+  }
+
   boolean isReversed() {
     return end().length > 0 && Arrays.compareUnsigned(start(), end()) > 0;
   }

@@ -318,8 +318,10 @@ public final class Transaction {
    */
   public synchronized void clear(KeyRange range) {
     requireOpen();
-    writes.keySet().removeIf(range.forClear()::contains);
-    cleared.add(range);
+    if (!range.forClear().endsAtItsStart()) {
+      writes.keySet().removeIf(range::contains);
+      cleared.add(range);
+    }
   }
 
   private static boolean isIn(List<KeyRange> ranges, byte[] key) {
