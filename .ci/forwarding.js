@@ -85,7 +85,7 @@ async function main() {
   assert.deepStrictEqual(values.map((each) => Number(each.value.data)), [...counted.values()]);
   for (let i = 0; i < 600 && counters.some((key) => watched.get(key) < counted.get(key)); i++) await sleep(100);
   assert.deepStrictEqual(watched, counted);
-  await call('Clear', {});
+  await call('Clear', { range: { start: Buffer.of(0) } });
   assert.deepStrictEqual(await scan('Keys', 'keys'), []);
   const increments = [...counted.values()].reduce((sum, count) => sum + count);
   console.error(`${calls} calls, none failed, the slowest took ${slowest} ms. ${increments} increments counted and watched.`);
