@@ -99,16 +99,21 @@ class RecipesTest {
                 .deadline(Duration.ofMinutes(1))
                 .build()) {
       Runnable killLeader = () -> cluster.leader().kill();
-      run(
-          DistributedKVStore.over(client),
-          List.of(
-              killLeader,
-              cluster::startAll,
-              () -> split(client, Tuple.of("by-city", "Oslo", 20).pack()),
-              () -> split(client, Tuple.of("ranking", 100).pack()),
-              () -> split(client, ByteString.copyFromUtf8("session/8").toByteArray()),
-              cluster::awaitInSync,
-              killLeader));
+      try {
+        run(
+            DistributedKVStore.over(client),
+            List.of(
+                killLeader,
+                cluster::startAll,
+                () -> split(client, Tuple.of("by-city", "Oslo", 20).pack()),
+                () -> split(client, Tuple.of("ranking", 100).pack()),
+                () -> split(client, ByteString.copyFromUtf8("session/8").toByteArray()),
+                cluster::awaitInSync,
+                killLeader));
+      } catch (Exception | AssertionError failed) {
+        System.out.println(cluster.logs()); // closing the cluster deletes them
+        throw failed;
+      }
       assertThat(cluster.nodes()).filteredOn(TestNode::isRunning).hasSize(2);
     }
   }
