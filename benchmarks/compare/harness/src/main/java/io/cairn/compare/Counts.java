@@ -79,8 +79,8 @@ record Counts(double logged, double records, double packets, double fsyncs, doub
   }
 
   /**
-   * Returns a row for the calls since an earlier reading. A put is fsynced on each node, and travels
-   * to each follower and back, so the figures are the sizes of batches.
+   * Returns a row for the calls since an earlier reading. A put is fsynced on each node, and
+   * travels to each follower and back, so the figures are the sizes of batches.
    */
   String since(Counts before, String name, double calls, int nodes) {
     return row(

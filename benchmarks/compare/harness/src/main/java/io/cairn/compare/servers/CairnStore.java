@@ -10,8 +10,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Cairn's distribution with its defaults: one shard, and each write is fsynced before its
- * answer.
+ * Cairn's distribution with its defaults: one shard, and each write is fsynced before its answer.
  *
  * @param divided true for a second shard, which holds the second key of each transfer
  * @param readLeaseMillis time in which a leader answers STRONG reads without asking the followers;
