@@ -127,8 +127,11 @@ final class PlacementRole {
   private long now;
   private long lastPlan;
 
-  /** The last tick at which a node failed or a new shard appeared. */
-  private long disturbedAt;
+  /** The last tick at which a node failed, or this role was {@linkplain #reset reset}. */
+  private long failedAt;
+
+  /** The last tick at which a new shard appeared. */
+  private long grownAt;
 
   /** The number of unanswered proposals. No new plan is made until their outcome is known. */
   private int unanswered;
@@ -159,6 +162,7 @@ final class PlacementRole {
     colocation = new LeaderColocation(timeouts);
     planned.clear();
     lastPlan = now;
+    failedAt = now;
     full.clear();
     awaySince.clear();
     catchUpTargets.clear();
@@ -318,13 +322,13 @@ final class PlacementRole {
       if (node.alive()) {
         awaySince.remove(node.nodeId());
       } else if (awaySince.putIfAbsent(node.nodeId(), now) == null) {
-        disturbedAt = now;
+        failedAt = now;
       }
     }
     for (ShardMetadata shard : metadata.shards().values()) {
       Led known = leaders.get(shard.shard());
       if (known == null) {
-        disturbedAt = now;
+        grownAt = now;
       }
       if (known == null || known.epoch != shard.epoch()) {
         leaders.put(
@@ -411,6 +415,7 @@ final class PlacementRole {
    */
   private Set<Integer> restless(ClusterMetadata metadata) {
     Set<Integer> restless = new TreeSet<>();
+    long disturbedAt = Math.max(failedAt, grownAt);
     leaders.forEach((shard, led) -> {
       if (now - Math.max(led.sinceTick, disturbedAt) < timeouts.settleTicks()) {
         restless.add(shard);
@@ -439,12 +444,12 @@ final class PlacementRole {
 
   /**
    * True while a transfer keeps its leader from being moved again. That lasts for a day if its node
-   * is not short of CPU or disk time, and no node has failed and no shard has appeared since,
-   * because following the daily load cycle would gain nothing.
+   * is not short of CPU or disk time, and no node has failed since, because following the daily
+   * load cycle would gain nothing. It outlasts splits, whose new shards can restore the balance.
    */
   private boolean pinsLeader(Transferred transfer) {
     boolean isCalm =
-        transfer.atTick > disturbedAt
+        transfer.atTick > failedAt
             && !busy.contains(transfer.target)
             && !saturated.contains(transfer.target);
     return now - transfer.atTick < timeouts.balancedTicks() * (isCalm ? CALM_FACTOR : 1);

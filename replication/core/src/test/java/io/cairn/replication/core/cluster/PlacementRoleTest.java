@@ -321,6 +321,22 @@ class PlacementRoleTest {
     assertThat(secondsUntilALeaderMoves()).isZero();
   }
 
+  /** With the moves of the daily load, they would otherwise move again after every split. */
+  @Test
+  void movedLeadersStayAndNewShardsRestoreTheBalance() {
+    movesIn(60, 6_000);
+    int gatherer = leaders().iterator().next();
+    role = new PlacementRole(Timeouts.of(SECOND_TICKS), false, line -> {});
+    assertThat(movesIn(300, 0)).isEqualTo(4);
+    Map<Integer, ShardMetadata> before = metadata.shards();
+
+    create(6, gatherer % 3 + 1);
+    create(7, gatherer % 3 + 1);
+
+    assertThat(movesIn(300, 0)).isOne();
+    assertThat(metadata.shards()).containsAllEntriesOf(before);
+  }
+
   /** It is damaged and would resign, and its successor would have no time to drop it. */
   @Test
   void noLeaderMovesToAnInSyncReplicaThatHasStopped() {
